@@ -75,6 +75,13 @@ class FailureDeclarationsTest {
                 .hasMessageContaining("call markNotExecuted()");
     }
 
+    @Test
+    void aGeneralNoneWarnsOfAnEnvelope(CapturedOutput log) {
+        start(ENFORCED, "nebis.idempotent.failure-expression=none").close();
+        assertThat(log.getOut().lines()).filteredOn(line -> line.contains("seem to return failures")).singleElement()
+                .asString().contains("#result.", "Shop.order()").doesNotContain("view()", "charge()");
+    }
+
     private static App start(String... properties) {
         return App.start(List.of(Shop.class), properties);
     }

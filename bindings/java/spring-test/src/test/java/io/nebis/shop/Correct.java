@@ -116,4 +116,10 @@ public class Correct {
         CompletableFuture.allOf(CompletableFuture.runAsync(() -> services.reward(order, 1), threads),
                 CompletableFuture.runAsync(() -> services.reward(order, 2), threads)).join();
     }
+
+    @PostMapping("/stepAboveService")
+    @Idempotent(bizType = "stepAboveService", keyFromHeader = Shop.KEY, steps = "grant")
+    public void stepAboveService(@RequestParam String order) {
+        services.grant(order);
+    }
 }

@@ -18,6 +18,7 @@ import org.springframework.scheduling.annotation.Async;
 import org.springframework.stereotype.Service;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.support.TransactionTemplate;
 import org.springframework.web.client.ResourceAccessException;
 import reactor.core.publisher.Mono;
 
@@ -29,6 +30,7 @@ public class Services {
 
     @PersistenceContext EntityManager entities;
     @Autowired JdbcTemplate jdbc;
+    @Autowired TransactionTemplate transactions;
     @Autowired Points points;
     @Autowired Partners partners;
     @Autowired Mailer mailer;
@@ -59,6 +61,16 @@ public class Services {
     @Idempotent(bizType = "run", effects = "database", keyExpression = "#order", scope = "public")
     public void run(String order) {
         BODY.get().accept(order);
+    }
+
+    @Idempotent(bizType = "runPlainly", effects = "database", keyExpression = "#order", scope = "public")
+    public void runWithoutTransaction(String order) {
+        BODY.get().accept(order);
+    }
+
+    @IdempotentStep(value = "grant", effects = "database")
+    public void grant(String order) {
+        transactions.executeWithoutResult(open -> points.grant(order));
     }
 
     @Idempotent(bizType = "mono", effects = "external", keyExpression = "#order", scope = "public")

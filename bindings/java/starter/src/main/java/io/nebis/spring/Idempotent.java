@@ -31,6 +31,7 @@ public @interface Idempotent {
     /**
      * For a "database" method: a SpEL condition that is true if the returned value is a failure, such as
      * {@code #result.code != 200}, or "none" if failures are never returned. Every other value is final.
+     * It also serves a method with {@link #steps} or {@link #marksEffectStart}, until its first effect.
      */
     String failureExpression() default "";
 

@@ -27,11 +27,10 @@ import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.security.authentication.TestingAuthenticationToken;
 import org.springframework.security.core.context.SecurityContextHolder;
-import org.springframework.transaction.support.TransactionTemplate;
 import org.springframework.util.Assert;
 
 @SpringBootTest(classes = Shop.class)
-class H2CrashTest extends ShopCases {
+class H2CrashTest extends WriteMarkCases {
     @Autowired HikariDataSource pool;
 
     @AfterEach
@@ -206,7 +205,7 @@ class H2CrashTest extends ShopCases {
     }
 
     @Test
-    void refusesWhatItDoesNotSupport(@Autowired TransactionTemplate transactions) {
+    void refusesWhatItDoesNotSupport() {
         assertCannotJudge(counting(crashTest.of(key -> services.placeLater(key).block()), "orders"), "returns a Mono");
         assertCannotJudge(counting(crashTest.of(key -> CompletableFuture.runAsync(() -> services.place(key),
                 task -> new Thread(task).start()).join()), "orders"), "place() ran on another thread");

@@ -12,7 +12,7 @@ import org.springframework.boot.test.context.SpringBootTest;
 @SpringBootTest(classes = Shop.class, properties = {"spring.datasource.url=jdbc:mysql://${NEBIS_TEST_MYSQL}/app",
     "spring.datasource.username=app", "spring.datasource.password=app-secret",
     "spring.datasource.type=com.alibaba.druid.pool.DruidDataSource"})
-class MysqlCrashTest extends ShopCases {
+class MysqlCrashTest extends WriteMarkCases {
     @Test
     void aDeathFreesTheLocksOfItsSession() {
         CrashReport report = running(key -> {

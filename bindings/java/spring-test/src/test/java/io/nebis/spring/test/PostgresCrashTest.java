@@ -16,6 +16,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.boot.test.web.client.TestRestTemplate;
@@ -24,7 +26,7 @@ import org.springframework.test.context.ActiveProfiles;
 /** With a real port, and with Redis as the lock service. */
 @SpringBootTest(classes = Shop.class, webEnvironment = SpringBootTest.WebEnvironment.RANDOM_PORT)
 @ActiveProfiles("postgres")
-class PostgresCrashTest extends ShopCases {
+class PostgresCrashTest extends WriteMarkCases {
     @Autowired TestRestTemplate http;
 
     /** A request that waits in the other process, and what its simulated death gave. */
@@ -33,6 +35,16 @@ class PostgresCrashTest extends ShopCases {
     @Override
     void send(String path, String key) {
         KilledShop.send(http.getRestTemplate(), http.getRootUri(), path, key);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"SET LOCAL search_path = pg_catalog", "SET TRANSACTION READ ONLY"})
+    void aTransactionThatCannotReachTheRecordCommitsAfterItsMark(String setting) {
+        assertThat(runsAgainAfter(() -> transactions.executeWithoutResult(open -> {
+            write();
+            jdbc.execute(setting);
+        }))).isFalse();
+        assertThat(count("points", order)).isOne();
     }
 
     @Test

@@ -23,6 +23,7 @@ import org.springframework.boot.autoconfigure.transaction.TransactionAutoConfigu
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.support.TransactionTemplate;
 
 /** An application with the oldest defaults, whose connections Nebis does not watch, and a pool of one. */
 class SetUpTest {
@@ -42,6 +43,16 @@ class SetUpTest {
         @Idempotent(keyExpression = "#key")
         public void book(String key) {
             jdbc.update("INSERT INTO ledger VALUES (1)");
+        }
+    }
+
+    static class AboveService {
+        @Autowired JdbcTemplate jdbc;
+        @Autowired TransactionTemplate transactions;
+
+        @Idempotent(keyExpression = "#key", effects = "database", scope = "public", settings = "defaults=0.6")
+        public void book(String key) {
+            transactions.execute(open -> jdbc.update("INSERT INTO ledger VALUES (1)"));
         }
     }
 
@@ -86,5 +97,19 @@ class SetUpTest {
                 assertThat(context).getFailure().hasMessageContaining("Mailer is not the type of any bean"));
         application.withUserConfiguration(NamesProtectedBean.class).run(context ->
                 assertThat(context).getFailure().hasMessageContaining("Ledger has protected methods"));
+    }
+
+    @Test
+    void aWriteToAnotherDatabaseFollowsItsMark() {
+        application.withUserConfiguration(Plain.class).withBean(AboveService.class).withPropertyValues(
+                "nebis.idempotent.datasources.primary.url=postgres://app@" + System.getenv("NEBIS_TEST_POSTGRES")
+                        + "/postgres", "nebis.idempotent.table-name=crash_elsewhere").run(context -> {
+            JdbcTemplate jdbc = context.getBean(JdbcTemplate.class);
+            jdbc.execute("CREATE TABLE ledger (cents INT)");
+            CrashReport report = context.getBean(CrashTest.class).of(context.getBean(AboveService.class)::book)
+                    .effect("cents", () -> jdbc.queryForObject("SELECT sum(cents) FROM ledger", Long.class)).verify();
+            assertThat(ShopCases.scenarios(report, Verdict.OK)).contains("die before INSERT INTO ledger");
+            assertThat(ShopCases.scenarios(report, Verdict.OPERATOR)).contains("die before commit", "die after commit");
+        });
     }
 }

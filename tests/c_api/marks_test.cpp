@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+// What a crash means for a call that marks its writes. The Spring starter's tests cover the statement.
+#include "program.hpp"
+#include "support/eventually.hpp"
+#include "support/sql_server.hpp"
+
+#include <array>
+
+namespace nebis::test::c {
+namespace {
+
+Call begin_marking(nebis_operation* operation, std::string_view key) {
+    nebis_request request = request_for(key);
+    request.flags = NEBIS_MARKS_WRITES;
+    return begin(operation, request);
+}
+
+class CWriteMarks : public testing::TestWithParam<std::string> {
+protected:
+    nebis_operation* open(const std::string& scheduler = "scheduler-enabled: false") {
+        const std::string& address = server_.server().address();
+        program_.emplace(
+            "lock-expire-millis: 60000\n  budget-millis: 20000\n  table-name: marks\n  " + scheduler,
+            server_.either("{url: 'postgres://app@" + address + "/postgres'",
+                           "{url: 'mysql://nebis:app-secret@" + address + "/app', require-durable-commits: false") +
+                ", create-schema: true, connect-timeout-millis: 10000}");
+        nebis_operation* const pay = program_->add();
+        server_.session()->run("DELETE FROM marks");
+        return pay;
+    }
+
+    SqlServer& server_ = SqlServer::shared(GetParam());
+    std::optional<Program> program_;
+};
+
+TEST_P(CWriteMarks, a_record_runs_again_only_without_a_mark) {
+    nebis_operation* const pay = open();
+    const Call dead = begin_marking(pay, "1");
+    must(nebis_simulate_crash(dead.get()));
+    const Call retry = begin_marking(pay, "1");
+    ASSERT_TRUE(runs(retry));
+    EXPECT_EQ(nebis_mark_write(dead.get()), NEBIS_UNAVAILABLE);
+    must(nebis_mark_write(retry.get()));
+    must(nebis_simulate_crash(retry.get()));
+    EXPECT_EQ(answer(begin_marking(pay, "1")).outcome, NEBIS_OUTCOME_UNKNOWN);
+}
+
+TEST_P(CWriteMarks, a_claim_without_the_promise_removes_that_of_an_earlier_one) {
+    nebis_operation* const pay = open();
+    finish(begin_marking(pay, "1"), result("closed", NEBIS_NOT_EXECUTED));
+    const Call older = begin(pay, "1");
+    must(nebis_simulate_crash(older.get()));
+    EXPECT_EQ(answer(begin_marking(pay, "1")).outcome, NEBIS_OUTCOME_UNKNOWN);
+}
+
+TEST_P(CWriteMarks, a_reported_unknown_outcome_stays_held) {
+    nebis_operation* const pay = open();
+    finish(begin_marking(pay, "1"), result("no reply", NEBIS_UNKNOWN));
+    EXPECT_EQ(answer(begin_marking(pay, "1")).outcome, NEBIS_OUTCOME_UNKNOWN);
+}
+
+TEST_P(CWriteMarks, on_unknown_retry_keeps_its_meaning) {
+    open();
+    nebis_operation* const send = program_->add({"on-unknown=retry"}, "send");
+    const Call dead = begin_marking(send, "1");
+    must(nebis_mark_write(dead.get()));
+    must(nebis_simulate_crash(dead.get()));
+    EXPECT_TRUE(runs(begin_marking(send, "1")));
+}
+
+TEST_P(CWriteMarks, recovery_frees_a_record_whose_client_never_returns) {
+    nebis_operation* const pay = open("scheduler-interval-millis: 200");
+    const Call unwritten = begin_marking(pay, "1"), written = begin_marking(pay, "2");
+    must(nebis_mark_write(written.get()));
+    must(nebis_simulate_crash(unwritten.get()));
+    must(nebis_simulate_crash(written.get()));
+    server_.session()->run("UPDATE marks SET update_time = update_time - 3600000");
+    EXPECT_TRUE(eventually([&] {
+        return inspect(pay, "1")->status == NEBIS_RECORD_FAIL && inspect(pay, "2")->status == NEBIS_RECORD_UNKNOWN;
+    }));
+}
+
+INSTANTIATE_TEST_SUITE_P(Stores, CWriteMarks, testing::Values("postgres", "mariadb"),
+                         [](const auto& store) { return store.param; });
+
+TEST(CWriteMarksInMemory, a_store_without_a_mark_holds_every_crash) {
+    const Program program;
+    nebis_operation* const pay = program.add();
+    const Call dead = begin_marking(pay, "1");
+    must(nebis_mark_write(dead.get()));
+    must(nebis_simulate_crash(dead.get()));
+    EXPECT_EQ(answer(begin_marking(pay, "1")).outcome, NEBIS_OUTCOME_UNKNOWN);
+}
+
+TEST(CResultFlags, a_failure_can_ignore_the_retryable_list) {
+    const Program program;
+    nebis_operation* const pay = program.add({"retryable-exceptions=Locked"});
+    const std::array<const char*, 2> types{"Locked", nullptr};
+    nebis_result locked = result("locked", NEBIS_UNLISTED);
+    locked.exception_types = types.data();
+    finish(begin(pay, "1"), locked);
+    EXPECT_EQ(inspect(pay, "1")->status, NEBIS_RECORD_FAIL);
+    locked.flags = NEBIS_IGNORE_RETRYABLE_LIST;
+    finish(begin(pay, "1"), locked);
+    EXPECT_EQ(inspect(pay, "1")->status, NEBIS_RECORD_UNKNOWN);
+}
+
+}  // namespace
+}  // namespace nebis::test::c
