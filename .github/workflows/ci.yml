@@ -25,7 +25,7 @@ jobs:
           fetch-depth: 0
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: mamba-org/setup-micromamba@v2  # the tests install MongoDB and two JDKs with it
+      - uses: mamba-org/setup-micromamba@v2  # the tests install MongoDB, MySQL and a JDK with it
         with:
           init-shell: none
       - run: .ci/run

@@ -41,11 +41,26 @@ nebis_junit_test(rocketmq_long TAGS "rocketmq & long" LABEL long SERVERS rocketm
 nebis_junit_test(topologies TAGS "topologies" LABEL long
                  SERVERS redis-acl redis-tls redis-sentinel redis-cluster postgres-tls mariadb-tls)
 
-nebis_script_test(spring.virtual_threads
-    COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run postgres --
-            "${CMAKE_CURRENT_SOURCE_DIR}/virtual_threads.py" "$<TARGET_FILE:nebis_jni>"
-    LABELS integration TIMEOUT 1200 PROCESSORS 2 ENVIRONMENT "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
-set_tests_properties(spring.virtual_threads PROPERTIES FIXTURES_REQUIRED java RESOURCE_LOCK maven)
+# Further combinations of servers, pools and drivers for cases that spring.databases runs.
+nebis_script_test(spring.variants
+    COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run mariadb postgres --
+            "${maven}" --projects bridge-tests --also-make test -Dgroups=variants -DtempDir=surefire-variants
+            "-Dnebis.library.path=$<TARGET_FILE:nebis_jni>"
+    LABELS long TIMEOUT 1200 ENVIRONMENT "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
+set_tests_properties(spring.variants PROPERTIES FIXTURES_REQUIRED java RESOURCE_LOCK maven)
+
+function(nebis_virtual_threads_test name jdk tier)
+    nebis_script_test(spring.${name}
+        COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run postgres --
+                "${CMAKE_CURRENT_SOURCE_DIR}/virtual_threads.py" "$<TARGET_FILE:nebis_jni>" ${jdk}
+        LABELS integration TIMEOUT 1200 PROCESSORS 2 TIER ${tier}
+        ENVIRONMENT "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
+    set_tests_properties(spring.${name} PROPERTIES FIXTURES_REQUIRED java RESOURCE_LOCK maven)
+endfunction()
+
+# Java 21 is the stricter of the two, because `synchronized` pins a virtual thread there.
+nebis_virtual_threads_test(virtual_threads 21 2)
+nebis_virtual_threads_test(virtual_threads_newest 25 3)
 
 # The drivers' conformance suites, in a program that starts a JVM for its connections.
 find_library(NEBIS_JVM jvm HINTS "${NEBIS_JNI_INCLUDE}/../lib/server" REQUIRED)

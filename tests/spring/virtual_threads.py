@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Runs the JUnit tests of virtual threads with two carriers, on the first JDK that has them and on the newest.
+"""Runs the JUnit tests of virtual threads with two carriers, on one version of the JDK.
 
-Usage: tools/servers run postgres -- virtual_threads.py LIBNEBIS_JNI.SO
+Usage: tools/servers run postgres -- virtual_threads.py LIBNEBIS_JNI.SO VERSION
 """
 import os
 import subprocess
@@ -16,11 +16,11 @@ from server_kinds import conda  # noqa: E402
 OPTIONS = ("-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx384m --enable-native-access=ALL-UNNAMED "
            "-Djdk.virtualThreadScheduler.parallelism=2 -Djdk.virtualThreadScheduler.maxPoolSize=2")
 
-for version in ("21", "25"):
-    variable = f"NEBIS_JDK_{version}"
-    home = os.environ.get(variable) or conda.install("openjdk", version, f"set {variable} to a JDK") / "lib/jvm"
-    print(f"Java {version}", flush=True)
-    subprocess.run([ROOT / "tools/maven", "--projects", "application-tests", "--also-make", "test",
-                    "-Dtest=VirtualThreadsTest", "-Dsurefire.failIfNoSpecifiedTests=false", f"-Djvm={home}/bin/java",
-                    f"-DargLine={OPTIONS}", "-DtempDir=surefire-virtual", f"-Dnebis.library.path={sys.argv[1]}"],
-                   check=True)
+version = sys.argv[2]
+variable = f"NEBIS_JDK_{version}"
+home = os.environ.get(variable) or conda.install("openjdk", version, f"set {variable} to a JDK") / "lib/jvm"
+print(f"Java {version}", flush=True)
+subprocess.run([ROOT / "tools/maven", "--projects", "application-tests", "--also-make", "test",
+                "-Dtest=VirtualThreadsTest", "-Dsurefire.failIfNoSpecifiedTests=false", f"-Djvm={home}/bin/java",
+                f"-DargLine={OPTIONS}", "-DtempDir=surefire-virtual", f"-Dnebis.library.path={sys.argv[1]}"],
+               check=True)

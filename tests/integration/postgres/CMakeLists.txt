@@ -16,5 +16,6 @@ nebis_test(postgres_setups_test SOURCES setups_postgres_test.cpp pooler_postgres
 target_compile_definitions(postgres_setups_test PRIVATE NEBIS_PROGRAM="$<TARGET_FILE:nebis>")
 target_link_libraries(postgres_setups_test PRIVATE nebis_source_dir)
 add_dependencies(postgres_setups_test nebis)
-nebis_script_test(postgres_pooled_conformance_test COMMAND postgres_conformance_test LABELS integration TIMEOUT 300
+# In tier 2, postgres_setups_test covers PgBouncer.
+nebis_script_test(postgres_pooled_conformance_test COMMAND postgres_conformance_test LABELS integration TIMEOUT 300 TIER 3
                   ENVIRONMENT NEBIS_TEST_POOLED=1 "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")

@@ -9,6 +9,8 @@ import io.nebis.spring.IdempotentException;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -19,7 +21,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 @Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class FaultsTest {
     @ParameterizedTest
-    @CsvSource({"hikari,mariadb", "opaque,postgres"})
+    @CsvSource("opaque,postgres")
     void aLostReplyNeitherBlocksNorRepeatsARequest(String kind, String server) throws Exception {
         JdbcTemplate observer = Databases.observer(Databases.url(server));
         try (Relay relay = new Relay(Databases.address(server));
@@ -54,7 +56,7 @@ class FaultsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"jdbc:mysql://%s/app?failOverReadOnly=false&queriesBeforeRetrySource=3",
-        "jdbc:mysql:loadbalance://%s/app", "jdbc:mariadb:sequential://%s/app"})
+        "jdbc:mariadb:sequential://%s/app"})
     void noCallFailsWhenTheFirstHostReturns(String url) throws Exception {
         try (Relay first = new Relay(Databases.address("mariadb"));
                 Shop shop = Shop.start(Databases.hikari(
@@ -72,6 +74,20 @@ class FaultsTest {
                 }
             }
         }
+    }
+
+    @Test
+    @Tag("long")
+    @Tag("variants")
+    void aLostReplyOfMariadbNeitherBlocksNorRepeatsARequest() throws Exception {
+        aLostReplyNeitherBlocksNorRepeatsARequest("hikari", "mariadb");
+    }
+
+    @Test
+    @Tag("long")
+    @Tag("variants")
+    void noCallFailsWhenALoadBalancedHostReturns() throws Exception {
+        noCallFailsWhenTheFirstHostReturns("jdbc:mysql:loadbalance://%s/app");
     }
 
     private static void awaitService(Shop shop) {

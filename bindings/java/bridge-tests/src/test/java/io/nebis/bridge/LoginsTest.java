@@ -12,6 +12,7 @@ import io.nebis.spring.IdempotentException;
 import java.util.Objects;
 import java.util.function.Function;
 import javax.sql.DataSource;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -77,7 +78,7 @@ class LoginsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"mariadb,native,false", "postgres,native,true", "mysql,application,true", "postgres,application,false"})
+    @CsvSource({"mariadb,native,false", "postgres,application,true"})
     @SuppressWarnings("try")  // the first pool is closed early on purpose
     void aNewLoginNeedsNoRestart(String server, String connections, boolean replacesPool) {
         String before = createUser(server);
@@ -99,6 +100,14 @@ class LoginsTest {
                         .until(() -> shop.orders().pay("a"), Objects::nonNull)).isEqualTo(receipt);
             }
         }
+    }
+
+    @ParameterizedTest
+    @Tag("long")
+    @Tag("variants")
+    @CsvSource({"postgres,native,true", "mysql,application,true", "postgres,application,false"})
+    void aNewLoginNeedsNoRestartInOtherCombinations(String server, String connections, boolean replacesPool) {
+        aNewLoginNeedsNoRestart(server, connections, replacesPool);
     }
 
     /** Creates the tables as the user {@code app}, and returns the properties of an application that uses them. */
