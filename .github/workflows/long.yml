@@ -7,6 +7,15 @@ permissions:
   contents: read
 jobs:
   long:
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - run: make test-long
+          # Under load and in random order, to find unstable fixtures. Each round prints its seed, and nothing is retried.
+          - run: make test-shuffled GROUP=spring ARGS='--rounds 3'
+          - run: make test-shuffled GROUP=gateway ARGS='--rounds 3'
+    name: ${{ matrix.run }}
     runs-on: ubuntu-24.04
     timeout-minutes: 360
     container:
@@ -21,7 +30,7 @@ jobs:
           fetch-depth: 0
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: mamba-org/setup-micromamba@v2  # the tests install MongoDB and two JDKs with it
+      - uses: mamba-org/setup-micromamba@v2  # the tests install MongoDB, MySQL and two JDKs with it
         with:
           init-shell: none
-      - run: make test-long
+      - run: ${{ matrix.run }}

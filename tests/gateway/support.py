@@ -1,6 +1,7 @@
 """Starts `nebis gateway` in front of a scripted service. Each test file takes the path of `nebis` as its argument."""
 import json
 import os
+import random
 import re
 import signal
 import socket
@@ -10,6 +11,7 @@ import tempfile
 import threading
 import time
 import unittest
+from collections.abc import Iterable
 from pathlib import Path
 
 from wire import PATIENCE, Connection, Service, pairs, request
@@ -25,8 +27,24 @@ OLDEST = {"defaults": "0.2"}
 ORDER = b'{"item":"tea"}'
 
 
+def shuffling_loader(seed: int) -> unittest.TestLoader:
+    """Shuffles the classes, and the cases within each class."""
+    generator = random.Random(seed)
+
+    class ShuffledSuite(unittest.TestSuite):
+        def __init__(self, tests: Iterable[unittest.TestCase | unittest.TestSuite] = ()) -> None:
+            listed = list(tests)
+            super().__init__(generator.sample(listed, len(listed)))
+
+    loader = unittest.TestLoader()
+    loader.suiteClass = ShuffledSuite
+    return loader
+
+
 def main():
-    unittest.main(argv=[sys.argv[0], *sys.argv[2:]])
+    seed = os.environ.get("NEBIS_TEST_ORDER_SEED")
+    loader = shuffling_loader(int(seed)) if seed else unittest.defaultTestLoader
+    unittest.main(argv=[sys.argv[0], *sys.argv[2:]], testLoader=loader)
 
 
 def eventually(condition, what):

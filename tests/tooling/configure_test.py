@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """What the README's targets demand of a system, and how they compile. Nothing is built."""
 import json
+import platform
 import re
 import shlex
 import subprocess
@@ -15,12 +16,12 @@ class Configure(unittest.TestCase):
     def setUp(self):
         self.build = Path(self.enterContext(tempfile.TemporaryDirectory()))
 
-    def configure(self, target, hidden=(), exits=0):
+    def configure(self, target, hidden=(), exits=0, options=()):
         """Runs the target's own CMake command, in another folder and without the hidden packages."""
         recipe = subprocess.check_output(["env", "-u", "MAKEFLAGS", "-u", "ARGS", "make", "-n", target], cwd=ROOT,
                                          text=True)
         command = shlex.split(re.search(r"^cmake [^>\n]*", recipe, re.M)[0])
-        command += ["-B", self.build, *(f"-DCMAKE_DISABLE_FIND_PACKAGE_{name}=ON" for name in hidden)]
+        command += ["-B", self.build, *options, *(f"-DCMAKE_DISABLE_FIND_PACKAGE_{name}=ON" for name in hidden)]
         result = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
         self.assertEqual(result.returncode, exits, result.stderr)
         return result.stderr
@@ -35,12 +36,17 @@ class Configure(unittest.TestCase):
         self.configure("run", hidden=["PostgreSQL", "GTest"])
         self.assertNotIn("-Werror", self.commands()["gateway/gateway.cpp"])
 
-    def test_warnings_are_errors_only_after_make_lint(self):
+    def test_warnings_are_errors_and_make_lint_changes_no_command(self) -> None:
         self.configure("test")
-        self.assertNotIn("-Werror", self.commands()["gateway/gateway.cpp"])
+        before = self.commands()
+        self.assertEqual(" -Werror " in before["gateway/gateway.cpp"], platform.machine() == "x86_64",
+                         "cmake/NebisBuild.cmake must name the compiler of CI")
         self.configure("lint")
-        self.configure("test")
-        self.assertIn(" -Werror ", self.commands()["gateway/gateway.cpp"])
+        self.assertEqual(self.commands(), before)
+
+    def test_the_warnings_of_another_compiler_are_no_errors(self) -> None:
+        self.configure("test", options=["-DCMAKE_CXX_COMPILER=clang++-14"])
+        self.assertNotIn("-Werror", self.commands()["gateway/gateway.cpp"])
 
     def test_one_error_names_every_missing_package(self):
         errors = self.configure("test", hidden=["Boost", "PostgreSQL", "rapidcheck", "yaml-cpp"], exits=1)
