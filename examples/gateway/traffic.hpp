@@ -12,7 +12,7 @@ namespace shop {
 
 inline constexpr std::string_view traffic_configuration = R"(nebis:
   idempotent:
-    defaults: "0.5"
+    defaults: "0.6"
     store-request: true
     dashboard:
       show-bodies: true

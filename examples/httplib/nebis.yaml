@@ -1,6 +1,6 @@
 nebis:
   idempotent:
-    defaults: "0.5"
+    defaults: "0.6"
     datasources:
       primary:
         driver: postgres

@@ -20,7 +20,7 @@ namespace {
 /// Short times, so that everything happens often: leases end, recovery and clean-up run, retentions end.
 std::string configuration(const ServicesOptions& options, const std::string& secret) {
     const auto millis = [](std::chrono::milliseconds time) { return std::to_string(time.count()) + "\n"; };
-    return std::string("nebis:\n  idempotent:\n") + (options.newest_defaults ? "    defaults: 0.5\n" : "") +
+    return std::string("nebis:\n  idempotent:\n") + (options.newest_defaults ? "    defaults: 0.6\n" : "") +
            "    lock-expire-millis: " + millis(options.lease) + "    budget-millis: " + millis(options.lease * 9 / 10) +
            "    record-expire-millis: " + millis(options.retention) +
            "    local-cache-millis: " + millis(options.local_cache) +

@@ -67,6 +67,7 @@ TEST(CRules, read_every_spelling_of_the_defaults) {
     EXPECT_EQ(nebis_parse_defaults(bytes("0.2")), NEBIS_DEFAULTS_0_2);
     EXPECT_EQ(nebis_parse_defaults(bytes("0.4")), NEBIS_DEFAULTS_0_4);
     EXPECT_EQ(nebis_parse_defaults(bytes("0.5")), NEBIS_DEFAULTS_0_5);
+    EXPECT_EQ(nebis_parse_defaults(bytes("0.6")), NEBIS_DEFAULTS_0_6);
     EXPECT_EQ(nebis_parse_defaults(bytes("latest")), NEBIS_DEFAULTS_INVALID);
 }
 

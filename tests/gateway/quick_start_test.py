@@ -70,14 +70,14 @@ class QuickStart(GatewayTest):
         self.assertNotIn("refunds", notice)
 
     def test_defaults_from_a_flag_or_a_variable(self):
-        for version in ("0.2", "0.3", "0.4", "0.5"):
+        for version in ("0.2", "0.3", "0.4", "0.5", "0.6"):
             self.quick(defaults=version)
             self.assertEqual(self.notices(), [])
         self.launch("--demo", "--listen", "127.0.0.1:0", environment={"NEBIS__IDEMPOTENT__DEFAULTS": "0.3"})
         self.assertEqual(self.notices(), [])
-        refused = self.run_program(NEBIS, "gateway", "--demo", "--test", "--defaults", "0.6")
+        refused = self.run_program(NEBIS, "gateway", "--demo", "--test", "--defaults", "0.7")
         self.assertEqual(refused.returncode, 5)
-        self.assertIn("'0.6' is not a version of the defaults", refused.stderr)
+        self.assertIn("'0.7' is not a version of the defaults", refused.stderr)
 
     def test_other_commands_print_no_notice(self):
         self.start(store="sqlite")

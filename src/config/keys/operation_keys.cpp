@@ -35,10 +35,10 @@ std::vector<Row> operation_rows() {
          .kind = Kind::choice,
          .choices = {defaults_names.begin(), defaults_names.end()},
          .check = check_defaults_version,
-         .about = "The release whose default behaviour applies. Set `\"0.5\"` in a new configuration. Each value "
+         .about = "The release whose default behaviour applies. Set `\"0.6\"` in a new configuration. Each value "
                   "includes the earlier ones, and docs/operate/upgrade.md lists what it changes. If it is not set, "
                   "Nebis uses `\"0.2\"` and logs a "
-                  "notice at start-up. It is independent of `profile`, and any key that you set overrides it."},
+                  "warning at start-up. It is independent of `profile`, and any key that you set overrides it."},
         {.path = "profile",
          .field = [](T& t) -> Field { return choice(t.operation.profile); },
          .kind = Kind::choice,
@@ -388,7 +388,7 @@ std::vector<Row> operation_rows() {
          .kind = Kind::text,
          .min = 1,
          .max = 1024,
-         .unset = "required under `defaults: \"0.5\"` for a method that returns a value",
+         .unset = "required from `defaults: \"0.5\"` on for a method that returns a value",
          .about = "Only for Spring's `database` methods: a SpEL expression that is true for a returned failure, such "
                   "as `#result.code != 200`. `none`: failures are never returned. Every other value is final. The "
                   "general setting applies to the methods whose return type it fits."},

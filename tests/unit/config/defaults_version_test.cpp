@@ -36,7 +36,7 @@ TEST(DefaultsVersion, includes_the_earlier_versions) {
         EXPECT_EQ(parse_defaults(text), DefaultsVersion::v0_4) << text;
     }
     EXPECT_FALSE(loaded("defaults: 0.3").behaviours().binds_to_host);
-    EXPECT_EQ(parse_defaults("0.6"), std::nullopt);
+    EXPECT_EQ(parse_defaults("0.7"), std::nullopt);
 }
 
 TEST(DefaultsVersion, accepts_0_5_from_a_file_and_a_policy) {
@@ -48,6 +48,12 @@ TEST(DefaultsVersion, accepts_0_5_from_a_file_and_a_policy) {
     EXPECT_TRUE(operation.behaviours().binds_to_host);
 }
 
+TEST(DefaultsVersion, accepts_0_6) {
+    for (const std::string text : {"\"0.6\"", "0.6", "v0.6.0"})
+        EXPECT_TRUE(loaded("defaults: " + text).behaviours().marks_writes) << text;
+    EXPECT_FALSE(loaded("defaults: 0.5").behaviours().marks_writes);
+}
+
 TEST(DefaultsVersion, a_released_value_keeps_its_number_of_behaviours) {
     const auto count = [](DefaultsVersion version) {
         using Flags = std::array<bool, sizeof(base::Behaviours)>;
@@ -56,6 +62,7 @@ TEST(DefaultsVersion, a_released_value_keeps_its_number_of_behaviours) {
     EXPECT_EQ(count(DefaultsVersion::v0_2), 0);
     EXPECT_EQ(count(DefaultsVersion::v0_3), 38);
     EXPECT_EQ(count(DefaultsVersion::v0_4), 45);
+    EXPECT_EQ(count(DefaultsVersion::v0_5), 52);
 }
 
 TEST(DefaultsVersion, comes_from_a_variable_or_a_flag) {
@@ -69,11 +76,11 @@ TEST(DefaultsVersion, comes_from_a_variable_or_a_flag) {
 }
 
 TEST(DefaultsVersion, refuses_an_unknown_version) {
-    for (const std::string text : {"0.6", "0.1", "3", "0.30.0", "0.3.x", "0.3.", "0,3", "latest", "true"})
+    for (const std::string text : {"0.7", "0.1", "3", "0.30.0", "0.3.x", "0.3.", "0,3", "latest", "true"})
         EXPECT_THAT(refusal("defaults: " + text),
                     testing::AllOf(testing::HasSubstr("nebis.yaml:3:15: defaults: '" + text + "' is not a version"),
-                                   testing::HasSubstr("write \"0.5\"")));
-    EXPECT_THAT(refusal("operations: {pay: {defaults: 0.6}}"), testing::HasSubstr("operations.pay.defaults: '0.6'"));
+                                   testing::HasSubstr("write \"0.6\"")));
+    EXPECT_THAT(refusal("operations: {pay: {defaults: 0.7}}"), testing::HasSubstr("operations.pay.defaults: '0.7'"));
 }
 
 TEST(DefaultsVersion, follows_the_layers_of_an_operation) {

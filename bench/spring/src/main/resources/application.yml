@@ -18,7 +18,7 @@ logging:
 
 nebis:
   idempotent:
-    defaults: "0.5"
+    defaults: "0.6"
     effects: database
     datasources:
       primary:
