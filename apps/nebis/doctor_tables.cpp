@@ -5,6 +5,7 @@
 #include "nebis/backlog.hpp"
 #include "nebis/checkup.hpp"
 #include "nebis/engine.hpp"
+#include "nebis/health.hpp"
 #include "terminal.hpp"
 
 #include <algorithm>
@@ -64,7 +65,16 @@ void print(const Checkup& one) {
 }  // namespace
 
 ExitCode check_tables(const CheckFlags& flags, boost::json::object* json) {
-    if (const auto loaded = flags.load_with_store(); !loaded) return report(loaded.error());
+    const auto loaded = flags.load_with_store();
+    if (!loaded) return report(loaded.error());
+    // A data file alone does not show the settings of the program that uses it.
+    const bool has_settings = flags.data.empty() || !flags.config.empty();
+    if (const std::string warning = defaults_warning_of(*loaded); has_settings && !warning.empty()) {
+        if (json)
+            (*json)["defaults_warning"] = warning;
+        else
+            print_note("warning: " + warning);
+    }
     const auto all = check_up(flags.config_source(), program_drivers(), flags.open_options(),
                               flags.selected_data_source(), flags.table, deadline_in(flags.timeout_seconds));
     if (!all) return report(all.error());

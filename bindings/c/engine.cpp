@@ -239,6 +239,7 @@ nebis_status nebis_health(nebis_engine* engine, char** json) {
         object.array("unavailable", health.away, nebis::base::json_string);
         if (const auto paused = engine->open->consumers.paused_operations(); !paused.empty())
             object.array("paused", paused, nebis::base::json_string);
+        if (!health.defaults_warning.empty()) object.text("defaults_warning", health.defaults_warning);
         return give(object.array("warnings", engine->open->engine.warnings(), nebis::base::json_string).str(), json);
     });
 }

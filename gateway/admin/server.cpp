@@ -17,9 +17,12 @@ void add_probes(http::Server& server, const Engine& engine, const AdminServer::P
         const bool stopping = probes.stopping();
         std::string body = stopping ? "stopping\n" : health.ready ? "ok\n" : "unavailable\n";
         for (const std::string& name : health.away) body += name + ": unavailable\n";
-        return http::Reply{stopping || !health.ready ? 503 : 200,
+        http::Reply reply{stopping || !health.ready ? 503 : 200,
                            std::move(body),
                            {{"Content-Type", "text/plain"}, {"Cache-Control", "no-store"}}};
+        // Not in the body, which a probe may compare with "ok".
+        if (!health.defaults_warning.empty()) reply.headers.push_back({"Nebis-Warning", health.defaults_warning});
+        return reply;
     });
     if (probes.upstreams)
         server.get("/upstreams", [upstreams = probes.upstreams](const Request&) {

@@ -65,6 +65,9 @@ class QuickStart(GatewayTest):
                            "refunds": {"paths": ["/refunds"], "caller": "public", "defaults": 0.3}})
         self.assertTrue(self.gateway.reload())
         self.assert_fresh(self.post())
+        health = self.gateway.admin("/healthz")
+        self.assertEqual(health.body, b"ok\n")
+        self.assertIn("--defaults 0.6", health.headers["Nebis-Warning"])
         [notice] = self.notices()
         self.assertIn("'orders'", notice)
         self.assertNotIn("refunds", notice)
@@ -79,12 +82,12 @@ class QuickStart(GatewayTest):
         self.assertEqual(refused.returncode, 5)
         self.assertIn("'0.7' is not a version of the defaults", refused.stderr)
 
-    def test_other_commands_print_no_notice(self):
-        self.start(store="sqlite")
+    def test_of_the_other_commands_only_doctor_warns_of_unset_defaults(self):
+        self.start(store="sqlite", top={"defaults": None})
         for command in (["records", "list"], ["doctor"], ["selftest"], ["gateway", "--test"]):
             result = self.run_program(NEBIS, *command, "--config", "nebis.yaml")
             self.assertEqual(result.returncode, 0, result.stderr)
-            self.assertNotIn("`defaults`", result.stdout + result.stderr)
+            self.assertEqual("`defaults`" in result.stdout + result.stderr, command == ["doctor"], command)
 
     def test_demo(self):
         self.launch("--demo", "--listen", "127.0.0.1:0")

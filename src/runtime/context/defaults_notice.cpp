@@ -6,6 +6,13 @@
 namespace nebis::runtime {
 namespace {
 
+constexpr std::string_view unset_defaults_risk =
+    "`defaults` is not set, so the rules of release 0.2 apply, and a retry can repeat an effect such as a charge";
+constexpr std::string_view unset_defaults_remedy =
+    "add `defaults: 0.6` under nebis.idempotent, or start the gateway with --defaults 0.6. In Spring, add "
+    "nebis.idempotent.defaults=0.6, and set `effects` on each @Idempotent method. If the program is already in use, "
+    "read docs/operate/upgrade.md first";
+
 std::string describe_affected(const std::set<std::string>& operations) {
     constexpr std::size_t max_names = 10;
     if (operations.empty()) return "it affects the instance only, because each operation sets its own defaults";
@@ -20,6 +27,11 @@ std::string describe_affected(const std::set<std::string>& operations) {
 }
 
 }  // namespace
+
+std::string DefaultsNotice::text(const config::Settings& settings) {
+    if (settings.where.contains("defaults")) return {};
+    return std::string(unset_defaults_risk).append("; ").append(unset_defaults_remedy);
+}
 
 void DefaultsNotice::registered(const config::OperationSettings& operation, Clock::time_point now) {
     const std::lock_guard lock(mutex_);
@@ -50,12 +62,7 @@ void DefaultsNotice::write(telemetry::Log& log) noexcept {
     } catch (const std::bad_alloc&) {  // the notice is still useful without the names
     }
     affected_.clear();
-    log.write({.level = telemetry::Level::info,
-               .message = "`defaults` is not set, so Nebis behaves as release 0.2 did",
-               .detail = detail,
-               .hint = "set nebis.idempotent.defaults to 0.5, or start the gateway with --defaults 0.5; "
-                       "docs/operate/upgrade.md lists what that changes. Set it to 0.2 to keep this behaviour "
-                       "without the notice"});
+    log.write({.level = telemetry::Level::warn, .message = unset_defaults_risk, .detail = detail, .hint = unset_defaults_remedy});
 }
 
 }  // namespace nebis::runtime

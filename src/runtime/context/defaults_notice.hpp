@@ -12,7 +12,7 @@
 
 namespace nebis::runtime {
 
-/// The one log line that says that `defaults` is not set, and which operations that affects.
+/// The one warning that says that `defaults` is not set, and which operations that affects.
 ///
 /// A program registers its operations one by one and does not say when it has finished. The notice therefore waits for
 /// the first request or for a pause in the registrations. An engine without operations, such as that of
@@ -23,6 +23,9 @@ public:
     static constexpr std::chrono::seconds quiet_period{3};
 
     explicit DefaultsNotice(const config::Settings& settings) : needed_(!settings.where.contains("defaults")) {}
+
+    /// The risk and the remedy, for places other than the log. Empty if `defaults` is set.
+    static std::string text(const config::Settings& settings);
 
     void registered(const config::OperationSettings& operation, Clock::time_point now);
     /// Logs the notice if it is waiting. Otherwise it costs one atomic read.

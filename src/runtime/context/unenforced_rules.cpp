@@ -12,7 +12,9 @@ void report_unenforced_rule(const EngineContext& engine, const OperationState& o
     telemetry::UnenforcedRule& entry = telemetry::unenforced_rule(operation.metrics, rule.name);
     entry.cases.add();
     if (event.message.empty() || !entry.lines.admit(event)) return;
-    const std::string hint = "to enforce this rule, set `defaults: " + std::string(rule.since) +
+    // Without a chosen value, the advice agrees with that of `DefaultsNotice`.
+    const std::string_view advised = operation.settings.defaults_chosen ? rule.since : config::defaults_names.back();
+    const std::string hint = "to enforce this rule, set `defaults: " + std::string(advised) +
                              "` for the operation or under nebis.idempotent; see docs/operate/upgrade.md";
     event.level = telemetry::Level::warn;
     event.operation = *operation.name;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "nebis/health.hpp"
 
+#include "nebis/configuration.hpp"
 #include "runtime/engine/core.hpp"
 
 #include <algorithm>
@@ -31,6 +32,7 @@ Health Core::health() const {
     if (inherited()) return {.ready = false, .away = {base::forked_error().text()}};
     Health health;
     health.draining = context()->drain.closed();
+    health.defaults_warning = DefaultsNotice::text(context()->settings);
     std::set<std::string> unavailable;
     std::vector<std::shared_ptr<StoreClient>> stores;
     std::vector<std::shared_ptr<GateClient>> gates;
@@ -61,5 +63,9 @@ Health Core::health() const {
 }  // namespace runtime
 
 Health health_of(const Engine& engine) { return engine.core()->health(); }
+
+std::string defaults_warning_of(const Configuration& configuration) {
+    return runtime::DefaultsNotice::text(configuration.settings());
+}
 
 }  // namespace nebis

@@ -93,6 +93,7 @@ void nebis_close(nebis_engine* engine);
 /// The metrics in Prometheus text format.
 nebis_status nebis_metrics(nebis_engine* engine, char** text);
 /// The last known state, without waiting: {"ready":true,"draining":false,"unavailable":["lock"],"warnings":[]}.
+/// While `defaults` is not set, it also has the text "defaults_warning".
 nebis_status nebis_health(nebis_engine* engine, char** json);
 /// Tries the lock service of the section `lock` once, which takes about a second at most for each address. Returns
 /// NEBIS_OK if it responds or there is none. The error code "redis-no-connection" means that none of the configured TCP

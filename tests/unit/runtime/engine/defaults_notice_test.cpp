@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/context/defaults_notice.hpp"
 
+#include "config/default_changes.hpp"
 #include "nebis/configuration.hpp"
+#include "nebis/health.hpp"
 #include "unit/runtime/logged_engine.hpp"
 
 namespace nebis::testkit {
@@ -36,7 +38,16 @@ TEST_F(DefaultsNoticeTest, names_the_affected_operations_once) {
                                       {.operation = "refund", .defaults = DefaultsVersion::v0_3}});
     ASSERT_EQ(lines.size(), 1U);
     EXPECT_THAT(lines[0], testing::HasSubstr("the operations 'order', 'pay'\""));
-    EXPECT_THAT(lines[0], testing::HasSubstr("set nebis.idempotent.defaults to 0.5"));
+    EXPECT_THAT(lines[0], testing::HasSubstr(std::string("nebis.idempotent.defaults=") + config::defaults_names.back()));
+    EXPECT_THAT(lines[0], testing::HasSubstr(R"("level":"warn")"));
+    EXPECT_THAT(lines[0], testing::HasSubstr("a retry can repeat an effect"));
+}
+
+TEST_F(DefaultsNoticeTest, is_in_the_health_of_a_ready_instance) {
+    const Health health = health_of(engine_with());
+    EXPECT_TRUE(health.ready);
+    EXPECT_THAT(health.defaults_warning, testing::HasSubstr(notice));
+    EXPECT_EQ(health_of(engine_with("defaults: 0.2")).defaults_warning, "");
 }
 
 TEST_F(DefaultsNoticeTest, is_not_logged_if_the_setting_is_made) {
