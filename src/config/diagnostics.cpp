@@ -17,7 +17,9 @@ std::string Diagnostic::text() const {
     return out;
 }
 
-Error to_error(std::span<const Diagnostic> faults) {
+namespace {
+
+Error joined_faults(std::span<const Diagnostic> faults) {
     if (faults.size() == 1) {
         auto where = faults[0].at.text();
         return {ErrorKind::misconfigured, where + (where.empty() ? "" : ": ") + faults[0].what, {}, faults[0].hint};
@@ -26,6 +28,17 @@ Error to_error(std::span<const Diagnostic> faults) {
     for (const auto& fault : faults.subspan(0, std::min(faults.size(), most_faults))) text += "\n" + fault.text();
     if (faults.size() > most_faults) text += "\n… and " + std::to_string(faults.size() - most_faults) + " more";
     return {ErrorKind::misconfigured, std::move(text)};
+}
+
+bool is_in_store_url(const Diagnostic& fault) {
+    return fault.at.source.starts_with("--set datasources.") && fault.at.source.ends_with(".url");
+}
+
+}  // namespace
+
+Error to_error(std::span<const Diagnostic> faults) {
+    if (std::ranges::any_of(faults, is_in_store_url)) return joined_faults(faults).with_code("store-url");
+    return joined_faults(faults);
 }
 
 }  // namespace nebis::config

@@ -18,6 +18,7 @@ struct Diagnostic {
 };
 
 /// `to_error` combines the faults into one error, one per line. It lists at most `most_faults` and counts the rest.
+/// Its code is "store-url" if a fault comes from a data source's URL that the program has passed in `sets`.
 constexpr std::size_t most_faults = 20;
 Error to_error(std::span<const Diagnostic> faults);
 

@@ -7,6 +7,7 @@
 #include "runtime/backend/parallel.hpp"
 #include "telemetry/audit_id.hpp"
 
+#include <set>
 #include <algorithm>
 #include <span>
 #include <tuple>
@@ -143,6 +144,7 @@ private:
                 results_[i] = false;
             } else {
                 entries_[i].detail = "the resolver's answer: " + answer->second;
+                if (answer->second == "undecided") undecided_.insert(i);
             }
         }
     }
@@ -167,7 +169,7 @@ private:
         if (entry.result != "done")
             return report(summary_.failed, result.error().code() == "unanswered" ? "unanswered" : entry.result,
                           entry.detail);
-        if (entry.detail.ends_with(": undecided"))
+        if (undecided_.contains(i))
             return report(summary_.undecided, "undecided", "the resolver does not know the outcome");
         ++summary_.done;
         if (summary_.verb == Verb::purge && is_terminal(seen(i).status))
@@ -184,6 +186,7 @@ private:
     const runtime::OperationNote operation_;
     std::vector<AuditEntry> entries_;
     std::vector<Result<bool>> results_;  ///< false: stale
+    std::set<std::size_t> undecided_;  ///< the steps whose resolver does not know the outcome
 };
 
 }  // namespace

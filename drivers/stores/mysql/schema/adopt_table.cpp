@@ -185,8 +185,8 @@ std::vector<PlannedStep> TableAdoption::steps() const {
                 if (catalogue_.index("uk_trace_id")) add("DROP KEY uk_trace_id");
                 add("ADD UNIQUE KEY uk_trace_id (trace_id)");
             } else {
-                const bool lease = fault.message.find("idx_lease") != std::string::npos;
-                const std::string name = lease ? "idx_lease" : "idx_expire";
+                const std::string& name = fault.index;
+                const bool lease = name == "idx_lease";
                 if (catalogue_.index(name)) add("DROP KEY " + name);
                 add("ADD KEY " + name + (lease ? " (status, lease_expire_time)" : " (status, expire_time)"));
             }

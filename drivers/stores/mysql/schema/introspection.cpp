@@ -154,7 +154,7 @@ std::vector<SchemaFault> faults_of(const Catalogue& catalogue, const std::string
         const auto* const index = catalogue.index(name);
         if (!index || index->columns != on || !index->whole)
             found.push_back(
-                {"the table " + table + " has no index " + name + " on " + on, {}, "mysql-no-index", false});
+                {"the table " + table + " has no index " + name + " on " + on, {}, "mysql-no-index", false, name});
     }
     return found;
 }

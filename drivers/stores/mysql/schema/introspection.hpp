@@ -55,6 +55,7 @@ struct SchemaFault {
     std::string message, detail;
     const char* word;
     bool in_rows;  ///< fixing it requires a new table; otherwise an index is enough
+    std::string index = {};  ///< the missing index, for "mysql-no-index"
 };
 /// How the record table differs from schema.sql, most serious difference first.
 std::vector<SchemaFault> faults_of(const Catalogue& catalogue, const std::string& table);

@@ -25,8 +25,7 @@ final class StartupErrors {
 
     /** True if a native SQL driver cannot use a URL, a login or a certificate. An outage is not such a failure. */
     static boolean concernsNativeConnection(NativeException failure) {
-        return URL_KEY.matcher(failure.getMessage()).find()
-                || failure.code().matches("(mysql|postgres)-(login|tls|address)");
+        return failure.code().matches("store-url|(mysql|postgres)-(login|tls|address)");
     }
 
     static String problem(NativeException failure, NebisSettings settings) {
