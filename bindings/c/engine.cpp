@@ -294,6 +294,23 @@ nebis_status nebis_operation_setting(nebis_operation* operation, const char* key
         [&] { return give(operation->open->configuration.operation_text(operation->policy, key).value(), value); });
 }
 
+nebis_status nebis_argument_noise(nebis_operation* operation, char** pointers) {
+    if (!operation || !pointers) return misuse("nebis_argument_noise: an argument is null");
+    return guarded([&] {
+        using nebis::identify::DefaultNoise;
+        const auto& state = *operation->operation.state();
+        const auto& rules = state.identifier.rules();
+        // The long list that an operation inherits from release 0.1.0 was not asked for, and must not merge keys.
+        const DefaultNoise built_in =
+            state.settings.default_noise_chosen ? rules.default_noise : DefaultNoise::client_time;
+        std::string lines;
+        for (const std::string& pointer : rules.noise) lines.append(pointer).append("\n");
+        for (const std::string& pointer : nebis::identify::default_noise(built_in))
+            lines.append("/*").append(pointer).append("\n");
+        return give(lines, pointers);
+    });
+}
+
 nebis_status nebis_next_question(nebis_engine* engine, int64_t timeout_millis, char** transaction_id) {
     if (!engine || !transaction_id) return misuse("nebis_next_question: an argument is null");
     return guarded([&] {

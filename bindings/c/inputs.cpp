@@ -123,11 +123,13 @@ Request content_of(const nebis_request& from) {
 }
 
 std::shared_ptr<const identify::RequestForms> forms_of(const nebis_request& from, const std::vector<Header>& headers) {
-    if (from.received == nullptr && from.flags == 0 && from.field_count == 0) return nullptr;
+    const bool key_changed = !view(from.key).empty() && !view(from.previous_key).empty();
+    if (from.received == nullptr && from.flags == 0 && from.field_count == 0 && !key_changed) return nullptr;
     auto forms = std::make_shared<identify::RequestForms>();
     if (from.received != nullptr) forms->received.emplace(content_of(*from.received)).headers = headers;
     if ((from.flags & NEBIS_CALLER_CHANGED) != 0)
         forms->previous_caller = {std::string(view(from.previous_principal)), std::string(view(from.previous_tenant))};
+    if (key_changed) forms->previous_key = Header{std::string(own_key_header), std::string(view(from.previous_key))};
     forms->arguments_vary = (from.flags & NEBIS_ARGUMENTS_VARY) != 0;
     forms->marks_writes = (from.flags & NEBIS_MARKS_WRITES) != 0;
     forms->headers_are_new = (from.flags & NEBIS_HEADERS_ARE_NEW) != 0;

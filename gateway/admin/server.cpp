@@ -18,8 +18,8 @@ void add_probes(http::Server& server, const Engine& engine, const AdminServer::P
         std::string body = stopping ? "stopping\n" : health.ready ? "ok\n" : "unavailable\n";
         for (const std::string& name : health.away) body += name + ": unavailable\n";
         http::Reply reply{stopping || !health.ready ? 503 : 200,
-                           std::move(body),
-                           {{"Content-Type", "text/plain"}, {"Cache-Control", "no-store"}}};
+                          std::move(body),
+                          {{"Content-Type", "text/plain"}, {"Cache-Control", "no-store"}}};
         // Not in the body, which a probe may compare with "ok".
         if (!health.defaults_warning.empty()) reply.headers.push_back({"Nebis-Warning", health.defaults_warning});
         return reply;

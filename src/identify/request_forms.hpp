@@ -64,6 +64,8 @@ struct RequestForms {
     std::optional<Request> received = {};
     /// The caller as an earlier release of the binding named it, if that differs.
     std::optional<Caller> previous_caller = {};
+    /// The header with the binding's own key as an earlier release made it, if that differs.
+    std::optional<Header> previous_key = {};
     /// The arguments may differ between retries, so an earlier scheme's hash of them cannot show a mismatch.
     bool arguments_vary = false;
     /// An earlier release of the binding made the key without the request's headers.

@@ -67,7 +67,7 @@ class QuickStart(GatewayTest):
         self.assert_fresh(self.post())
         health = self.gateway.admin("/healthz")
         self.assertEqual(health.body, b"ok\n")
-        self.assertIn("--defaults 0.6", health.headers["Nebis-Warning"])
+        self.assertIn("--defaults 0.6", health.get("Nebis-Warning"))
         [notice] = self.notices()
         self.assertIn("'orders'", notice)
         self.assertNotIn("refunds", notice)

@@ -63,6 +63,7 @@ nebis_request read_request(Reader& in, nebis_request& received) {
     request.item = in.bytes();
     request.step_arguments = in.bytes();
     request.saved_arguments = in.bytes();
+    request.previous_key = in.bytes();
     if (in.number() == 0) return request;
     received.size = sizeof received;
     for (nebis_bytes* part :
@@ -264,6 +265,10 @@ JNIEXPORT jbyteArray Java_io_nebis_jni_Native_setting(JNIEnv* env, jclass, jlong
         Reader in(env, packed);
         return nebis_operation_setting(as_operation(operation), in.name(), text);
     });
+}
+
+JNIEXPORT jbyteArray Java_io_nebis_jni_Native_argumentNoise(JNIEnv* env, jclass, jlong operation) {
+    return returned_text(env, [&](char** text) { return nebis_argument_noise(as_operation(operation), text); });
 }
 
 JNIEXPORT jlong Java_io_nebis_jni_Native_begin(JNIEnv* env, jclass, jlong operation, jbyteArray packed) {

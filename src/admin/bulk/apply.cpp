@@ -7,8 +7,8 @@
 #include "runtime/backend/parallel.hpp"
 #include "telemetry/audit_id.hpp"
 
-#include <set>
 #include <algorithm>
+#include <set>
 #include <span>
 #include <tuple>
 #include <utility>
@@ -186,7 +186,7 @@ private:
     const runtime::OperationNote operation_;
     std::vector<AuditEntry> entries_;
     std::vector<Result<bool>> results_;  ///< false: stale
-    std::set<std::size_t> undecided_;  ///< the steps whose resolver does not know the outcome
+    std::set<std::size_t> undecided_;    ///< the steps whose resolver does not know the outcome
 };
 
 }  // namespace

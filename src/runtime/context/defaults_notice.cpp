@@ -62,7 +62,10 @@ void DefaultsNotice::write(telemetry::Log& log) noexcept {
     } catch (const std::bad_alloc&) {  // the notice is still useful without the names
     }
     affected_.clear();
-    log.write({.level = telemetry::Level::warn, .message = unset_defaults_risk, .detail = detail, .hint = unset_defaults_remedy});
+    log.write({.level = telemetry::Level::warn,
+               .message = unset_defaults_risk,
+               .detail = detail,
+               .hint = unset_defaults_remedy});
 }
 
 }  // namespace nebis::runtime

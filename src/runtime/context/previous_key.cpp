@@ -5,6 +5,7 @@
 #include "identify/visitor.hpp"
 #include "payload/record_details.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace nebis::runtime {
@@ -73,10 +74,35 @@ std::vector<PreviousKey> previous_keys_of_visitor(const OperationState& operatio
     return keys;
 }
 
+/// The request's own record comes first. Then it reserves the key that an earlier release of the binding gives it.
+std::vector<PreviousKey> previous_keys_of_changed_key(const OperationState& operation, const Request& request,
+                                                      const identify::Identity& current) {
+    std::vector<PreviousKey> keys{{current, &operation.identifier}};
+    add_earlier_names(keys, operation, request);
+    Request older = request;
+    auto forms = std::make_shared<identify::RequestForms>(*request.forms);
+    const Header key = std::exchange(forms->previous_key, std::nullopt).value_or(Header{});
+    std::ranges::replace_if(
+        older.headers, [&](const Header& header) { return header.name == key.name; }, key);
+    older.forms = std::move(forms);
+    identify::Identification identification(operation.identifier, older);
+    auto identity = identification.key();
+    if (!identity || !identity->keyed) return keys;
+    for (PreviousKey& earlier : previous_keys_of(operation, older, identification, *identity))
+        keys.push_back(std::move(earlier));
+    if (identity->trace_id != current.trace_id) keys.push_back({.identity = *std::move(identity), .is_retired = true});
+    return keys;
+}
+
 }  // namespace
 
 std::optional<RequestHash> PreviousKey::hash_for(const OperationState& operation, const Request& request,
                                                  const Record& record) const {
+    if (is_retired) {
+        if (record.request_hash == identify::reserved_key_hash) return std::nullopt;
+        const auto hash = operation.identifier.hash_like(request, record.request_hash);
+        return hash ? *hash : RequestHash{};
+    }
     if (!name && !identify::visitor_of(request).empty()) {
         const auto own = operation.identifier.hash_like(request, record.request_hash);
         if (own && *own == record.request_hash) return *own;
@@ -104,6 +130,8 @@ std::vector<PreviousKey> previous_keys_of(const OperationState& operation, const
                                           const identify::Identification& identification,
                                           const identify::Identity& current) {
     if (!identify::visitor_of(request).empty()) return previous_keys_of_visitor(operation, request, current);
+    if (request.forms && request.forms->previous_key && operation.settings.check_previous_keys)
+        return previous_keys_of_changed_key(operation, request, current);
     std::vector<PreviousKey> keys;
     // The request's own record comes first, because an earlier name may still be in use for other requests.
     const bool had_shared_key = identify::has_further_origin(request) && operation.settings.check_previous_keys;

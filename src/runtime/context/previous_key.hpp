@@ -14,7 +14,8 @@ struct PreviousKey {
     /// Identifies requests under the name of the operation that this key has. Null for a key of release 0.1.0.
     const identify::Identifier* name = nullptr;
     bool without_origin =
-        false;  ///< the key of a message before origins were told apart; the first origin still has it
+        false;                ///< the key of a message before origins were told apart; the first origin still has it
+    bool is_retired = false;  ///< no request has this key any longer, so its record is never another caller's
 
     /// If `record`, which was found under this key, answers the request: the hash that the request uses with it.
     std::optional<RequestHash> hash_for(const OperationState& operation, const Request& request,

@@ -128,6 +128,9 @@ nebis_status nebis_register(nebis_engine* engine, const char* name, const char* 
                             nebis_operation** operation);
 /// The effective value of one of the operation's settings, such as "duplicate-handler".
 nebis_status nebis_operation_setting(nebis_operation* operation, const char* key, char** value);
+/// What `noise` and `default-noise` leave out of a function's arguments: one JSON pointer a line, in which `*` stands
+/// for one level. Since version 5.
+nebis_status nebis_argument_noise(nebis_operation* operation, char** pointers);
 
 /// The values of the setting `defaults`. Each includes the earlier ones, so compare them with >=.
 typedef enum nebis_defaults {
@@ -220,6 +223,9 @@ typedef struct nebis_request {
     /// With `nebis_on_abandoned`: whatever else your callback needs to run this request again. With `arguments`, it is
     /// stored in place of `body`. Since version 4.
     nebis_bytes saved_arguments;
+    /// With `key`: the key that an earlier release of your program gives this request, if it differs. A record under
+    /// it still answers. Otherwise it is reserved, so no request may have it as its `key`. Since version 5.
+    nebis_bytes previous_key;
 } nebis_request;
 
 /// What is stored and replayed. Credentials, such as Set-Cookie and Authorization, reach only the first caller.

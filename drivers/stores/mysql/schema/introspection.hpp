@@ -54,7 +54,7 @@ std::string before_of(const std::string& table);
 struct SchemaFault {
     std::string message, detail;
     const char* word;
-    bool in_rows;  ///< fixing it requires a new table; otherwise an index is enough
+    bool in_rows;            ///< fixing it requires a new table; otherwise an index is enough
     std::string index = {};  ///< the missing index, for "mysql-no-index"
 };
 /// How the record table differs from schema.sql, most serious difference first.

@@ -66,7 +66,9 @@ protected:
 
     Shop shop(std::vector<std::string> names = {"reserve", "charge", "points"}, const Policy& of_steps = {},
               const std::string& settings = {}) {
-        Shop made{engine_on(store_, "nebis: {idempotent: {local-cache-millis: 0, " + settings + "}}", {}, false),
+        // step_rules_test.cpp has the rules of later defaults.
+        Shop made{engine_on(store_, "nebis: {idempotent: {defaults: 0.4, local-cache-millis: 0, " + settings + "}}", {},
+                            false),
                   policy_of("checkout")};
         made.policy.steps = std::move(names);
         for (const std::string& name : made.policy.steps) {

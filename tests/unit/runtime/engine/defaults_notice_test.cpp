@@ -38,7 +38,8 @@ TEST_F(DefaultsNoticeTest, names_the_affected_operations_once) {
                                       {.operation = "refund", .defaults = DefaultsVersion::v0_3}});
     ASSERT_EQ(lines.size(), 1U);
     EXPECT_THAT(lines[0], testing::HasSubstr("the operations 'order', 'pay'\""));
-    EXPECT_THAT(lines[0], testing::HasSubstr(std::string("nebis.idempotent.defaults=") + config::defaults_names.back()));
+    EXPECT_THAT(lines[0],
+                testing::HasSubstr(std::string("nebis.idempotent.defaults=") + config::defaults_names.back()));
     EXPECT_THAT(lines[0], testing::HasSubstr(R"("level":"warn")"));
     EXPECT_THAT(lines[0], testing::HasSubstr("a retry can repeat an effect"));
 }

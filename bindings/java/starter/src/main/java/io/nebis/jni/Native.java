@@ -61,6 +61,8 @@ final class Native {
 
     static native byte[] setting(long operation, byte[] key);
 
+    static native byte[] argumentNoise(long operation);
+
     static native long begin(long operation, byte[] request);
 
     static native boolean isRepeat(long operation, byte[] request);

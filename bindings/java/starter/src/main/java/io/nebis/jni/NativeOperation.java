@@ -32,6 +32,11 @@ public final class NativeOperation {
         return Arrays.stream(setting(key).split(",")).map(String::strip).filter(item -> !item.isEmpty()).toList();
     }
 
+    /** Returns the JSON pointers of the noise in a method's arguments. {@code *} stands for one level. */
+    public List<String> argumentNoise() {
+        return Unpacker.text(engine.use(unused -> Native.argumentNoise(handle))).lines().toList();
+    }
+
     /** Registers a consumer of one topic or queue, with the flags of {@link NativeConsumer}. */
     public NativeConsumer consumer(BrokerMessage.Broker broker, String group, String deadLetter, int flags,
                                    NativeConsumer.DeadLetters deadLetters) {

@@ -15,6 +15,7 @@ public final class Request {
     private final List<Header> headers = new ArrayList<>();
     private final List<Header> fields = new ArrayList<>();
     private String key;
+    private String previousKey;
     private String method;
     private String path;
     private String query;
@@ -41,6 +42,12 @@ public final class Request {
     /** Sets the key of an operation that was registered with "own-key". */
     public Request key(String value) {
         key = value;
+        return this;
+    }
+
+    /** Sets the key that release 0.5.0 gives the request, if it differs, so that its record still answers. */
+    public Request previousKey(String value) {
+        previousKey = value;
         return this;
     }
 
@@ -228,7 +235,7 @@ public final class Request {
         out.text(key).text(method).text(path).text(query).text(contentType)
                 .bytes(body).headers(headers).text(principal).text(tenant).text(requestId).flag(arguments)
                 .text(previousPrincipal).text(previousTenant).number(flags).headers(fields).number(parentHandle)
-                .text(item).text(stepArguments).bytes(savedArguments).flag(received != null);
+                .text(item).text(stepArguments).bytes(savedArguments).text(previousKey).flag(received != null);
         if (received != null) {
             out.text(received.method).text(received.path).text(received.query).text(received.contentType)
                     .bytes(received.body).flag(received.arguments);
