@@ -35,11 +35,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.MethodParameter;
+import org.springframework.core.io.ClassPathResource;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.MediaType;
 import org.springframework.http.converter.HttpMessageConverter;
 import org.springframework.http.server.ServerHttpRequest;
 import org.springframework.http.server.ServerHttpResponse;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;
 import org.springframework.stereotype.Controller;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.ui.Model;
@@ -64,6 +67,10 @@ class HttpReplayTest {
     private static final AtomicInteger RUNS = new AtomicInteger();
     private static final AtomicInteger REQUESTS = new AtomicInteger();
     private static App app;
+
+    record Line(String sku, long sentAt, long timestamp) { }
+
+    record Payment(String id, long timestamp, List<Line> lines) { }
 
     record Price(@JsonSerialize(converter = Yuan.class) Long cents) { }
 
@@ -151,6 +158,26 @@ class HttpReplayTest {
         @PostMapping("/noisy")
         @Idempotent(settings = "noise=/order/nonce")
         public String noisy(@RequestBody Map<String, Object> order, @RequestHeader(defaultValue = "") String store) {
+            return "" + RUNS.incrementAndGet();
+        }
+
+        @PostMapping("/noisy/whole")
+        @Idempotent(bizType = "noisyKey", keyExpression = "#request", scope = "public",
+                settings = {"default-noise=true", "local-cache-millis=0"})
+        public String whole(@RequestBody Payment request) {
+            return "paid " + RUNS.incrementAndGet();
+        }
+
+        @PostMapping("/noisy/part")
+        @Idempotent(keyExpression = "#request.lines",
+                settings = {"default-noise=true", "noise=/request/lines/*/sentAt"})
+        public String part(@RequestBody Payment request) {
+            return "" + RUNS.incrementAndGet();
+        }
+
+        @PostMapping("/noisy/body")
+        @Idempotent(keyExpression = "#request", settings = "noise=/nonce")
+        public String body(@RequestBody Map<String, Object> request) {
             return "" + RUNS.incrementAndGet();
         }
 
@@ -274,6 +301,43 @@ class HttpReplayTest {
         app.post("/noisy", "{'a':1}", "Idempotency-Key", "k");
         app.post("/noisy", "{'a':1}", "Idempotency-Key", "k");
         assertProblem("mismatch", app.post("/noisy?more", "{'a':1}", "Idempotency-Key", "k"));
+    }
+
+    @Test
+    void anObjectInAKeyCountsWithoutItsNoise() {
+        assertReplays(app.post("/noisy/whole", "{'id':'A','timestamp':1}"),
+                app.post("/noisy/whole", "{'id':'A','timestamp':2}"));
+        assertThat(app.post("/noisy/whole", "{'id':'B','timestamp':2}").body()).isEqualTo("paid 2");
+        assertReplays(app.post("/noisy/body", "{'a':1,'nonce':1}"), app.post("/noisy/body", "{'a':1,'nonce':2}"));
+    }
+
+    @Test
+    void aPartOfAnArgumentLosesOnlyTheNoiseThatPointsIntoIt() {
+        assertReplays(app.post("/noisy/part", "{'lines':[{'sku':'tea','sentAt':1}]}"),
+                app.post("/noisy/part", "{'lines':[{'sku':'tea','sentAt':2}]}"));
+        assertThat(app.post("/noisy/part", "{'lines':[{'sku':'tea','timestamp':7}]}").body()).isEqualTo("2");
+    }
+
+    @Test
+    void objectsThatAreAllNoiseDoNotShareAKey() {
+        app.post("/noisy/body", "{'nonce':1}");
+        assertThat(app.post("/noisy/body", "{'nonce':2}").body()).isEqualTo("2");
+    }
+
+    @Test
+    void aKeyWithNoiseFromRelease05AnswersOrIsReserved() {
+        JdbcTemplate jdbc = app.bean(JdbcTemplate.class);
+        new ResourceDatabasePopulator(new ClassPathResource("record-with-noise.sql")).execute(jdbc.getDataSource());
+        String payment = "{'id':'old','timestamp':1}";
+        assertThat(app.post("/noisy/whole", payment).body()).isEqualTo("paid 1");
+        assertProblem("mismatch", app.post("/noisy/whole?more", payment));
+        assertThat(RUNS).hasValue(0);
+
+        Object oldKey = jdbc.queryForObject("DELETE FROM idempotent_record WHERE instance = 'old' RETURNING trace_id",
+                byte[].class);
+        assertReplays(app.post("/noisy/whole", payment), app.post("/noisy/whole", payment));
+        assertThat(jdbc.queryForObject("SELECT get_byte(request_hash, 0) FROM idempotent_record WHERE trace_id = ?",
+                Integer.class, oldKey)).as("a hash scheme that an older instance answers with 503").isEqualTo(255);
     }
 
     @Test

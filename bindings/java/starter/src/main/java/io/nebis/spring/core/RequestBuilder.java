@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.nebis.jni.Behaviour;
 import io.nebis.jni.NativeException;
 import io.nebis.jni.NativeOperation;
@@ -11,10 +12,12 @@ import io.nebis.spring.IdempotentInvocation;
 import io.nebis.spring.IdempotentKeyGenerator;
 import io.nebis.spring.caller.CallerScope;
 import io.nebis.spring.caller.Visitor;
+import io.nebis.spring.compat.NoiseNames;
 import io.nebis.spring.json.ArgumentSubstitutes;
 import io.nebis.spring.key.ControllerInput;
 import io.nebis.spring.key.ExpressionKey;
 import io.nebis.spring.key.HeaderReader;
+import io.nebis.spring.key.KeyNoise;
 import io.nebis.spring.key.KeyParts;
 import io.nebis.spring.key.KeySource;
 import io.nebis.spring.key.ParameterKey;
@@ -35,6 +38,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.springframework.expression.EvaluationException;
@@ -80,6 +84,8 @@ final class RequestBuilder {
     /** Problems that later defaults refuse. They are reported once the operation is registered. */
     private final Map<Behaviour, String> unenforced = new EnumMap<>(Behaviour.class);
     private NativeOperation operation;
+    private NoiseNames noiseNames;
+    private KeyNoise noise;
     private KeyParts keyParts;
     private CallerScope scope;
     private BodyUse bodyUse = BodyUse.NONE;
@@ -180,14 +186,11 @@ final class RequestBuilder {
     void registered(NativeOperation registered) {
         operation = registered;
         unenforced.forEach(operation::reportUnenforced);
-        List<String> noise = new ArrayList<>(List.of("clientRequestTime"));
-        for (String pointer : operation.list("noise")) {
-            String[] levels = pointer.split("/");
-            if (levels.length == 3) {
-                noise.add(levels[2]);
-            }
-        }
-        keyParts = new KeyParts(shared.argumentJson(), noise);
+        noiseNames = new NoiseNames(operation.list("noise"));
+        keyParts = new KeyParts(shared.argumentJson(), noiseNames::removeFrom);
+        List<String> pointers = policy.writesOldFormats() ? List.of() : operation.argumentNoise();
+        noise = new KeyNoise(pointers.stream().filter(pointer -> !noiseNames.cover(pointer)).toList(), input != null,
+                parameters, shared.argumentJson());
         if (isStep) {
             return;
         }
@@ -263,7 +266,7 @@ final class RequestBuilder {
         try {
             afterAdvice = addContent(request, invocation, keyIsContent);
             if (ownKey != null) {
-                request.key(ownKey.key(invocation, keyParts));
+                addOwnKey(request, invocation);
             }
         } catch (IOException e) {
             throw misconfigured(invocation, "its arguments cannot be hashed; mark the fields that form a cycle or are "
@@ -282,6 +285,19 @@ final class RequestBuilder {
             request.received(afterAdvice, input.loadsArguments());
         }
         return new Built(request, keyIsContent, visitor);
+    }
+
+    private void addOwnKey(Request request, Invocation invocation) {
+        AtomicBoolean hadNoise = new AtomicBoolean();
+        request.key(ownKey.key(invocation, noise.isEmpty() ? keyParts : new KeyParts(shared.argumentJson(), object -> {
+            JsonNode before = noiseNames.removeFrom(object.deepCopy());
+            JsonNode after = noise.removeFrom(before, object, invocation.arguments());
+            hadNoise.compareAndSet(false, !after.equals(before));
+            return after;
+        })));
+        if (hadNoise.get()) {
+            request.previousKey(ownKey.key(invocation, keyParts));
+        }
     }
 
     /** Says which other requests may undo this one; see {@link ReplayRules}. */

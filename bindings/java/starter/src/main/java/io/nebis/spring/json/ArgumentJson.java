@@ -26,7 +26,6 @@ import com.fasterxml.jackson.databind.introspect.JacksonAnnotationIntrospector;
 import com.fasterxml.jackson.databind.introspect.VirtualAnnotatedMember;
 import com.fasterxml.jackson.databind.introspect.VisibilityChecker;
 import com.fasterxml.jackson.databind.json.JsonMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.ser.BeanPropertyWriter;
 import com.fasterxml.jackson.databind.ser.VirtualBeanPropertyWriter;
 import com.fasterxml.jackson.databind.type.TypeFactory;
@@ -38,7 +37,6 @@ import java.io.IOException;
 import java.lang.annotation.Annotation;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.Proxy;
-import java.util.Collection;
 import java.util.EventObject;
 import java.util.List;
 import java.util.Set;
@@ -76,12 +74,13 @@ public final class ArgumentJson {
         }
     }
 
-    /** Returns the SHA-256 hash of a value, without the named top-level fields. */
-    public String digest(Object value, Collection<String> noise) throws IOException {
-        JsonNode tree = mapper.valueToTree(value);
-        if (tree instanceof ObjectNode object) {
-            object.remove(noise);
-        }
+    /** Returns a copy of a value as JSON. Throws IllegalArgumentException if it cannot be written. */
+    public JsonNode tree(Object value) {
+        return mapper.valueToTree(value);
+    }
+
+    /** Returns the SHA-256 hash of a value. */
+    public String digest(JsonNode tree) throws IOException {
         return ArgumentSubstitutes.digest(new ByteArrayInputStream(mapper.writeValueAsBytes(tree)));
     }
 

@@ -52,7 +52,7 @@ public final class ControllerInput {
     /** Returns a query parameter for the arguments from headers, cookies and the login; empty if there are none. */
     public String otherInput(Object[] arguments, ArgumentJson json) throws IOException {
         return others.isEmpty() ? "" : "nebis-arguments="
-                + json.digest(others.stream().map(other -> other.apply(arguments)).toList(), List.of());
+                + json.digest(json.tree(others.stream().map(other -> other.apply(arguments)).toList()));
     }
 
     private void inspect(int index, Class<?> type, List<String> annotations, Class<?> controller) {

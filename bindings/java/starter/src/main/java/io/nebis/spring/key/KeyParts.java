@@ -6,20 +6,20 @@ import io.nebis.spring.json.ArgumentJson;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.math.BigDecimal;
-import java.util.Collection;
 import java.util.Date;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import org.springframework.beans.BeanUtils;
 
 /** Turns values into parts of a key that are the same in every JVM. */
 public final class KeyParts {
     private final ArgumentJson json;
-    private final Collection<String> noise;
+    private final UnaryOperator<JsonNode> withoutNoise;
 
-    /** The noise is the names of the fields that are left out of an object's hash. */
-    public KeyParts(ArgumentJson json, Collection<String> noise) {
+    /** The function prepares an object for its hash, and may change its argument. */
+    public KeyParts(ArgumentJson json, UnaryOperator<JsonNode> withoutNoise) {
         this.json = json;
-        this.noise = noise;
+        this.withoutNoise = withoutNoise;
     }
 
     /** Returns a simple value as text and an object as its hash, or null if the value is absent or blank. */
@@ -48,7 +48,7 @@ public final class KeyParts {
             return node.isNull() ? null : text(node.asText());
         }
         try {
-            return json.digest(value, noise);
+            return json.digest(withoutNoise.apply(json.tree(value)));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

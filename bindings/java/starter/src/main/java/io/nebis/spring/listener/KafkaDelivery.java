@@ -69,7 +69,7 @@ final class KafkaDelivery extends Delivery {
             return key;
         }
         try {
-            return KEYS.digest(key, List.of());
+            return KEYS.digest(KEYS.tree(key));
         } catch (IOException | IllegalArgumentException e) {
             return null; // it has no stable form, so it does not count
         }
