@@ -238,7 +238,7 @@ final class OperationPolicy {
     }
 
     /** A request that had no effect leaves its key free for a corrected one. */
-    private void allowCorrectedRequests() {
+    void allowCorrectedRequests() {
         if ("automatic".equals(Objects.toString(requested("corrected-requests"), "automatic"))) {
             annotated.put("corrected-requests", "allow");
         }

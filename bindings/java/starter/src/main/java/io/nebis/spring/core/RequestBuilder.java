@@ -34,7 +34,6 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -111,6 +110,9 @@ final class RequestBuilder {
                 .map(this::parse).orElse(null);
         stepArguments = isStep ? new StepArguments(method, shared.valueJson().fields(), this::parse) : null;
         ownKey = isStep ? null : chooseKey(method.annotation().keyExpression());
+        if (hasBusinessKey()) {
+            policy.allowCorrectedRequests(); // the client has no other key for one
+        }
         fields = new BusinessFields(policy, this::parse);
         if (!isStep && MethodKind.of(method.method(), method.targetClass()) == MethodKind.SERVICE) {
             checkScope();
@@ -131,11 +133,6 @@ final class RequestBuilder {
         }
         if (ownKey != null) {
             settings.add("own-key=" + ownKey.description());
-        }
-        // As with the engine's own expressions: the client has no other key for a corrected request.
-        if (hasBusinessKey()
-                && "automatic".equals(Objects.toString(policy.requested("corrected-requests"), "automatic"))) {
-            settings.add("corrected-requests=allow");
         }
         return settings;
     }
