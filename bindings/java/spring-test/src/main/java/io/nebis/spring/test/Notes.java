@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.test;
 
+import io.nebis.jni.NativeEngine;
+import io.nebis.spring.boot.EngineJson;
 import io.nebis.spring.effects.DeclaredEffects;
 import io.nebis.spring.method.IdempotentMethod;
 import java.util.LinkedHashSet;
@@ -8,7 +10,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** What a test could not see or try. */
+/** What a test could not see or try, and a risk in the settings. */
 final class Notes {
     private final Set<String> lines = new LinkedHashSet<>();
 
@@ -21,6 +23,10 @@ final class Notes {
     }
 
     void describe(CrashPlan plan, Attempt clean, List<Scenarios.Interruption> interruptions) {
+        Object warning = EngineJson.parseMap(plan.beans.getBean(NativeEngine.class).health()).get("defaults_warning");
+        if (warning != null) {
+            lines.add("Warning: " + warning + ".");
+        }
         if (plan.anotherUser == null) {
             notTried("the same key from another user; add anotherUser()");
         }

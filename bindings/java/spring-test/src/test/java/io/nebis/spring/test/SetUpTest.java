@@ -14,6 +14,7 @@ import io.nebis.spring.jdbc.LocalTransactionConfiguration;
 import io.nebis.spring.test.CrashReport.Verdict;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration;
@@ -21,6 +22,8 @@ import org.springframework.boot.autoconfigure.jdbc.DataSourceTransactionManagerA
 import org.springframework.boot.autoconfigure.jdbc.JdbcTemplateAutoConfiguration;
 import org.springframework.boot.autoconfigure.transaction.TransactionAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.annotation.Transactional;
 
@@ -55,14 +58,18 @@ class SetUpTest {
     static class NamesProtectedBean { }
 
     @Test
-    void anUndeclaredMethodHasPointsToo() {
+    @ExtendWith(OutputCaptureExtension.class)
+    void anUndeclaredMethodHasPointsTooAndGetsOneWarning(CapturedOutput log) {
         application.withUserConfiguration(Plain.class).run(context -> {
             JdbcTemplate jdbc = context.getBean(JdbcTemplate.class);
             jdbc.execute("CREATE TABLE ledger (cents INT)");
             CrashReport report = context.getBean(CrashTest.class).of(context.getBean(Ledger.class)::book)
                     .effect("cents", () -> jdbc.queryForObject("SELECT sum(cents) FROM ledger", Long.class)).verify();
             assertThat(ShopCases.scenarios(report, Verdict.OK)).contains("die before commit", "fail after commit");
+            assertThat(report.toString()).contains("a retry can repeat an effect", "nebis.idempotent.defaults=0.6");
         });
+        assertThat(log.getOut().lines()).filteredOn(line -> line.contains("WARN") && line.contains("defaults"))
+                .singleElement().asString().contains("a retry can repeat an effect", "nebis.idempotent.defaults=0.6");
     }
 
     @Test

@@ -7,12 +7,13 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import java.util.Map;
 
 /** Reads the engine's JSON. Without Jackson 3, Spring Boot 4's own parser cannot. */
-final class EngineJson {
+public final class EngineJson {
     private static final ObjectMapper MAPPER = new ObjectMapper();
 
     private EngineJson() { }
 
-    static Map<String, Object> parseMap(String text) {
+    /** Throws IllegalArgumentException if the text is not a JSON object. */
+    public static Map<String, Object> parseMap(String text) {
         try {
             return MAPPER.readValue(text, new TypeReference<>() { });
         } catch (JsonProcessingException e) {

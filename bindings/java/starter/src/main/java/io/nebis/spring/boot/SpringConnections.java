@@ -210,7 +210,8 @@ final class SpringConnections {
         if (Behaviour.of(settings.get("defaults")).contains(Behaviour.REQUIRES_STORE_CHOICE)) {
             throw new NebisStartupException(problem, remedy);
         }
-        LOG.warn("{} {} {}", problem, remedy, Behaviour.REQUIRES_STORE_CHOICE.howToEnforce());
+        LOG.warn("{} {} {}", problem, remedy,
+                settings.get("defaults") == null ? "" : Behaviour.REQUIRES_STORE_CHOICE.howToEnforce());
     }
 
     private void useSqlite(String section) {

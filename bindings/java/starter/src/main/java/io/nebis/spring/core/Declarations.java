@@ -84,7 +84,10 @@ final class Declarations {
         if (undeclared.stream().anyMatch(method -> method.has(rule))) {
             throw new NebisStartupException(problem, remedy);
         }
-        LOG.warn(problem + " " + risk + " " + remedy + " " + rule.howToEnforce());
+        // Without `defaults`, the engine's one warning gives the risk and the lines to add.
+        if (undeclared.stream().anyMatch(method -> method.requestedSetting("defaults") != null)) {
+            LOG.warn(problem + " " + risk + " " + remedy + " " + rule.howToEnforce());
+        }
         undeclared.forEach(method -> method.operation().countUnenforced(rule));
     }
 }
