@@ -239,6 +239,7 @@ nebis_status nebis_health(nebis_engine* engine, char** json) {
         object.array("unavailable", health.away, nebis::base::json_string);
         if (const auto paused = engine->open->consumers.paused_operations(); !paused.empty())
             object.array("paused", paused, nebis::base::json_string);
+        if (!health.defaults_warning.empty()) object.text("defaults_warning", health.defaults_warning);
         return give(object.array("warnings", engine->open->engine.warnings(), nebis::base::json_string).str(), json);
     });
 }
@@ -291,6 +292,23 @@ nebis_status nebis_operation_setting(nebis_operation* operation, const char* key
     if (!operation || !key || !value) return misuse("nebis_operation_setting: an argument is null");
     return guarded(
         [&] { return give(operation->open->configuration.operation_text(operation->policy, key).value(), value); });
+}
+
+nebis_status nebis_argument_noise(nebis_operation* operation, char** pointers) {
+    if (!operation || !pointers) return misuse("nebis_argument_noise: an argument is null");
+    return guarded([&] {
+        using nebis::identify::DefaultNoise;
+        const auto& state = *operation->operation.state();
+        const auto& rules = state.identifier.rules();
+        // The long list that an operation inherits from release 0.1.0 was not asked for, and must not merge keys.
+        const DefaultNoise built_in =
+            state.settings.default_noise_chosen ? rules.default_noise : DefaultNoise::client_time;
+        std::string lines;
+        for (const std::string& pointer : rules.noise) lines.append(pointer).append("\n");
+        for (const std::string& pointer : nebis::identify::default_noise(built_in))
+            lines.append("/*").append(pointer).append("\n");
+        return give(lines, pointers);
+    });
 }
 
 nebis_status nebis_next_question(nebis_engine* engine, int64_t timeout_millis, char** transaction_id) {

@@ -65,26 +65,29 @@ class QuickStart(GatewayTest):
                            "refunds": {"paths": ["/refunds"], "caller": "public", "defaults": 0.3}})
         self.assertTrue(self.gateway.reload())
         self.assert_fresh(self.post())
+        health = self.gateway.admin("/healthz")
+        self.assertEqual(health.body, b"ok\n")
+        self.assertIn("--defaults 0.6", health.get("Nebis-Warning"))
         [notice] = self.notices()
         self.assertIn("'orders'", notice)
         self.assertNotIn("refunds", notice)
 
     def test_defaults_from_a_flag_or_a_variable(self):
-        for version in ("0.2", "0.3", "0.4", "0.5"):
+        for version in ("0.2", "0.3", "0.4", "0.5", "0.6"):
             self.quick(defaults=version)
             self.assertEqual(self.notices(), [])
         self.launch("--demo", "--listen", "127.0.0.1:0", environment={"NEBIS__IDEMPOTENT__DEFAULTS": "0.3"})
         self.assertEqual(self.notices(), [])
-        refused = self.run_program(NEBIS, "gateway", "--demo", "--test", "--defaults", "0.6")
+        refused = self.run_program(NEBIS, "gateway", "--demo", "--test", "--defaults", "0.7")
         self.assertEqual(refused.returncode, 5)
-        self.assertIn("'0.6' is not a version of the defaults", refused.stderr)
+        self.assertIn("'0.7' is not a version of the defaults", refused.stderr)
 
-    def test_other_commands_print_no_notice(self):
-        self.start(store="sqlite")
+    def test_of_the_other_commands_only_doctor_warns_of_unset_defaults(self):
+        self.start(store="sqlite", top={"defaults": None})
         for command in (["records", "list"], ["doctor"], ["selftest"], ["gateway", "--test"]):
             result = self.run_program(NEBIS, *command, "--config", "nebis.yaml")
             self.assertEqual(result.returncode, 0, result.stderr)
-            self.assertNotIn("`defaults`", result.stdout + result.stderr)
+            self.assertEqual("`defaults`" in result.stdout + result.stderr, command == ["doctor"], command)
 
     def test_demo(self):
         self.launch("--demo", "--listen", "127.0.0.1:0")
