@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // The C functions that tell a repeat from a new request without claiming its key, and the one that clears records.
+#include "call_handle.hpp"
 #include "errors.hpp"
 #include "handles.hpp"
 #include "identify/visitor.hpp"
 #include "inputs.hpp"
+#include "runtime/call/delivery.hpp"
+#include "runtime/call/senders.hpp"
 #include "runtime/engine/core.hpp"
 #include "runtime/maintenance/record_actions.hpp"
 #include "runtime/reporting/request_series.hpp"
@@ -16,6 +19,33 @@ bool answers_request(const runtime::OperationState& operation, const Record& rec
         return false;
     const auto hash = operation.identifier.hash(request, record.request_hash.scheme);
     return hash && *hash == record.request_hash;
+}
+
+OwnedCall replay_prepared(const nebis_operation& operation, const Request& request) {
+    const Engine& engine = operation.open->engine;
+    runtime::EngineContext& context = *engine.core()->context();
+    runtime::OperationState& state = *operation.operation.state();
+    const std::string trace_id = engine.trace_id(operation.operation, request).value();
+    auto record = runtime::find_record(*runtime::RecordTarget::of(context, state, trace_id).store, trace_id).value();
+    if (!record || is_final(record->status) || !record->response || !answers_request(state, *record, request))
+        return {nullptr, nebis_free_call};
+    OwnedCall call(new nebis_call, nebis_free_call);
+    call->open = operation.open;
+    call->blocking = std::make_shared<BlockingCall>(nullptr);
+    call->stage = BlockingCall::Stage::done;
+    call->transaction_id = std::move(record->outcome_ref);
+    Answer& answer = call->engine_answer();
+    if (state.settings.on_finished == OnFinished::refuse) {
+        answer.outcome = Outcome::duplicate;
+        answer.message = context.telemetry->messages.text(telemetry::Message::duplicate);
+    } else {
+        answer.outcome = Outcome::replayed;
+        answer.response = *std::move(record->response);
+    }
+    runtime::check_sender(context, state, request, answer);
+    runtime::prepare_response(context, answer);
+    show_answer(*call);
+    return call;
 }
 
 void clear_table(runtime::Core& core, const runtime::OperationState& operation, const runtime::Shard& table) {
@@ -46,6 +76,21 @@ nebis_status nebis_is_repeat(nebis_operation* operation, const nebis_request* re
         const nebis::Request asked = api::request_of(*operation, known);
         const auto record = operation->open->engine.inspect(operation->operation, asked).value();
         *repeat = static_cast<int>(record && api::answers_request(*operation->operation.state(), *record, asked));
+        return NEBIS_OK;
+    });
+}
+
+nebis_status nebis_replay_prepared(nebis_operation* operation, const nebis_request* request, nebis_call** call,
+                                   nebis_bytes* transaction_id) {
+    if (!operation || !request || !call || !transaction_id)
+        return api::misuse("nebis_replay_prepared: an argument is null");
+    *call = nullptr;
+    if (!operation->own_coordinator) return api::misuse("nebis_replay_prepared: register with own-transaction=true");
+    return api::guarded([&] {
+        nebis_request known{};
+        if (const nebis_status status = api::read_input("nebis_replay_prepared", request, known)) return status;
+        *call = api::replay_prepared(*operation, api::request_of(*operation, known)).release();
+        if (*call) *transaction_id = api::bytes_of((*call)->transaction_id);
         return NEBIS_OK;
     });
 }

@@ -288,6 +288,18 @@ JNIEXPORT jboolean Java_io_nebis_jni_Native_isRepeat(JNIEnv* env, jclass, jlong 
     });
 }
 
+JNIEXPORT jbyteArray Java_io_nebis_jni_Native_replayPrepared(JNIEnv* env, jclass, jlong operation, jbyteArray packed) {
+    return guarded(env, [&]() -> jbyteArray {
+        Reader in(env, packed);
+        nebis_request received{};
+        const nebis_request request = read_request(in, received);
+        nebis_call* call = nullptr;
+        nebis_bytes transaction{};
+        check(env, nebis_replay_prepared(as_operation(operation), &request, &call, &transaction));
+        return call != nullptr ? Writer().number(reinterpret_cast<jlong>(call)).bytes(transaction).array(env) : nullptr;
+    });
+}
+
 JNIEXPORT jlong Java_io_nebis_jni_Native_noteRequest(JNIEnv* env, jclass, jlong operation, jbyteArray packed) {
     return guarded(env, [&] {
         Reader in(env, packed);

@@ -681,6 +681,11 @@ nebis_status nebis_prepare(nebis_call* call, const nebis_result* result, const n
 nebis_status nebis_leave_transaction(nebis_call* call);
 /// Reports how the transaction ended, and ends the call. `failure` is the reason for a rollback, or null.
 nebis_status nebis_end_transaction(nebis_call* call, nebis_ending ending, const nebis_result* failure);
+/// For a repeat inside a global transaction, which cannot wait for the decision. If this request's record has a
+/// prepared result, `*call` is an ended call that replays it; otherwise null. Use it only if `*transaction_id`, which
+/// lives as long as the call, names the repeat's own transaction. Since version 5. It blocks.
+nebis_status nebis_replay_prepared(nebis_operation* operation, const nebis_request* request, nebis_call** call,
+                                   nebis_bytes* transaction_id);
 
 /// With NEBIS_MARKS_WRITES, a call in `execute` mode promises that no effect becomes durable without a mark on its
 /// record. If it dies without one, a retry runs. The flag does nothing with "on-unknown=retry", or on a store other

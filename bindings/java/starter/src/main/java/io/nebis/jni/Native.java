@@ -63,6 +63,8 @@ final class Native {
 
     static native long begin(long operation, byte[] request);
 
+    static native byte[] replayPrepared(long operation, byte[] request);
+
     static native boolean isRepeat(long operation, byte[] request);
 
     static native long noteRequest(long operation, byte[] request);

@@ -3,6 +3,7 @@ package io.nebis.jni;
 
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.Predicate;
 
 /** A registered operation. It is thread-safe, and usable until its engine is closed. */
 public final class NativeOperation {
@@ -85,6 +86,22 @@ public final class NativeOperation {
     public boolean isRepeat(Request request) {
         byte[] packed = request.pack();
         return Blocking.claim(() -> engine.use(unused -> Native.isRepeat(handle, packed)));
+    }
+
+    /** Returns a call that replays a prepared result if {@code accepts} its transaction's id, and otherwise null. */
+    public NativeCall replayPrepared(Request request, Predicate<String> accepts) {
+        byte[] packed = request.pack();
+        byte[] found = Blocking.claim(() -> engine.use(unused -> Native.replayPrepared(handle, packed)));
+        if (found == null) {
+            return null;
+        }
+        Unpacker in = new Unpacker(found);
+        NativeCall replay = new NativeCall(in.number());
+        if (accepts.test(in.text())) {
+            return replay;
+        }
+        replay.close();
+        return null;
     }
 
     /** Notes the request as its caller's latest. Returns a number that stays the same until they send another. */
