@@ -11,6 +11,7 @@ import io.nebis.spring.IdempotentException;
 import io.nebis.spring.core.Execution;
 import io.nebis.spring.test.CrashReport.Verdict;
 import java.sql.Connection;
+import java.sql.Statement;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -48,7 +49,11 @@ abstract class WriteMarkCases extends ShopCases {
             work.run();
             runs.complete(runsAgainAfterACrash());
         });
-        services.runWithoutTransaction(order);
+        try {
+            services.runWithoutTransaction(order);
+        } catch (IdempotentException replaced) {
+            assertThat(replaced.getProblem()).isEqualTo("fenced-off");
+        }
         return runs.getNow(null);
     }
 
@@ -89,7 +94,7 @@ abstract class WriteMarkCases extends ShopCases {
                     jdbc.execute("DDL".equals(way) ? "DROP TABLE IF EXISTS crash_none" : way);
                     open.setRollbackOnly();
                 });
-                case "unwrap" -> jdbc.execute((Connection open) -> open.unwrap(Connection.class));
+                case "unwrap" -> jdbc.execute((Connection open) -> open.createStatement().unwrap(Statement.class));
                 case "setAutoCommit" -> jdbc.execute((Connection open) -> {
                     open.setAutoCommit(false);
                     open.createStatement().execute("INSERT INTO crash_points VALUES ('implicit')");
@@ -132,7 +137,7 @@ abstract class WriteMarkCases extends ShopCases {
             })).hasStackTraceContaining("Nebis has stopped a write");
             assertThatThrownBy(this::write).hasStackTraceContaining("no longer owns its record");
         });
-        services.runWithoutTransaction(order);
+        assertThatThrownBy(() -> services.runWithoutTransaction(order)).hasNoCause().hasMessageContaining("taken over");
         assertThat(count("points", order)).isZero();
     }
 

@@ -225,6 +225,7 @@ class ValuesTest {
 
     private static ConfigurableApplicationContext onFile(Path folder, Class<?> more) {
         return Contexts.of(Shop.class, more).properties("nebis.idempotent.datasources.primary.driver=sqlite",
+                "nebis.idempotent.on-finished=replay", // however long the next start takes
                 "nebis.idempotent.datasources.primary.path=" + folder.resolve("nebis.db"), Applications.CREATE_SCHEMA)
                 .run();
     }
