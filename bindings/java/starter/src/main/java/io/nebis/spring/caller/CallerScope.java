@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.caller;
 
-import io.nebis.jni.Behaviour;
 import io.nebis.jni.NativeOperation;
 import io.nebis.jni.Request;
 import io.nebis.jni.Sender;
@@ -26,13 +25,13 @@ public final class CallerScope {
      * @param returnsNothing the method is a service with a business key and without a value
      */
     public CallerScope(Callers callers, NativeOperation operation, boolean keepsDeclaredCaller,
-                       boolean returnsNothing) {
+                       boolean requiresNamedUser, boolean returnsNothing) {
         this.callers = callers;
         this.keepsDeclaredCaller = keepsDeclaredCaller;
         this.returnsNothing = returnsNothing;
         scope = operation.setting("scope");
         scopedByHeader = !operation.setting("scope-header").isEmpty();
-        requiresNamedUser = Behaviour.of(operation.setting("defaults")).contains(Behaviour.REQUIRES_NAMED_USER);
+        this.requiresNamedUser = requiresNamedUser;
     }
 
     /**

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.checks;
 
-import io.nebis.jni.Behaviour;
 import io.nebis.spring.Idempotent;
 import io.nebis.spring.method.IdempotentMethod;
 import io.nebis.spring.method.MethodKind;
@@ -82,10 +81,9 @@ public final class StepChecks {
 
     /** Other beans can reach this call. Whether a request does is not known. */
     private static void refuseOrReport(IdempotentMethod step, IdempotentMethod request, SelfInvocations.Call call) {
-        if (step.has(Behaviour.ENFORCES_STEP_RULES)) {
+        if (step.compat().rules().steps().stops(request.operation(), "")) {
             throw new IllegalArgumentException(describe(call));
         }
-        request.operation().countUnenforced(Behaviour.ENFORCES_STEP_RULES);
     }
 
     private static boolean hasSteps(Method method) {

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
-import io.nebis.jni.Behaviour;
 import io.nebis.spring.caller.ReactiveCaller;
-import io.nebis.spring.guess.AdviceNames;
+import io.nebis.spring.compat.Replays;
 import java.security.CodeSource;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -18,7 +17,6 @@ import org.springframework.aop.framework.Advised;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.aop.framework.ReflectiveMethodInvocation;
 import org.springframework.aop.interceptor.ExposeInvocationInterceptor;
-import org.springframework.core.Ordered;
 
 /** The other advice around a protected method. */
 final class AdviceChain {
@@ -43,9 +41,9 @@ final class AdviceChain {
         }
     }
 
-    AdviceChain(ProxyMethodInvocation call, Class<?> targetClass, OperationPolicy policy) {
+    AdviceChain(ProxyMethodInvocation call, Class<?> targetClass, Replays replays) {
         this.targetClass = targetClass;
-        showsResult = policy.usesDeclaredRepeatRules();
+        showsResult = replays.usesDeclaredRepeatRules();
         ProxyFactory selected = new ProxyFactory();
         boolean inside = false;
         for (Advisor advisor : call.getProxy() instanceof Advised proxy ? proxy.getAdvisors() : new Advisor[0]) {
@@ -58,12 +56,12 @@ final class AdviceChain {
             AbstractAspectJAdvice aspect = advice instanceof AbstractAspectJAdvice found ? found : null;
             Class<?> owner = aspect != null ? aspect.getAspectJAdviceMethod().getDeclaringClass() : advice.getClass();
             boolean own = !FRAMEWORK.matcher(owner.getName()).lookingAt()
-                    || policy.effects().isDeclared() && isShippedWith(owner, targetClass);
+                    || replays.recognizesAdviceByJar() && isShippedWith(owner, targetClass);
             boolean after = aspect != null && aspect.isAfterAdvice();
             mayChangeValue |= own && (aspect == null || advice instanceof AspectJAfterReturningAdvice
                     || !after && !aspect.isBeforeAdvice());
             if (inside && !after && (advice instanceof AuthorizedMonoAdvice
-                    || mayAuthorize(advisor, owner, own, policy))) {
+                    || replays.mayAuthorize(advisor, owner, own))) {
                 selected.addAdvisor(advisor);
             }
         }
@@ -78,17 +76,6 @@ final class AdviceChain {
         CodeSource source = advice.getProtectionDomain().getCodeSource();
         return source != null && source.equals(target.getProtectionDomain().getCodeSource())
                 && !source.equals(AdviceChain.class.getProtectionDomain().getCodeSource());
-    }
-
-    /** Nothing says whether advice without an order is meant to run before or after Nebis, so it may be a check. */
-    private static boolean mayAuthorize(Advisor advisor, Class<?> owner, boolean own, OperationPolicy policy) {
-        boolean unordered = !(advisor instanceof Ordered ordered) || ordered.getOrder() == Ordered.LOWEST_PRECEDENCE;
-        if (policy.effects().isDeclared()) {
-            return own && unordered || owner.getName().startsWith("org.springframework.security.");
-        }
-        boolean unorderedAspect = own && unordered && advisor.getAdvice() instanceof AbstractAspectJAdvice;
-        return AdviceNames.suggestAuthorization(owner)
-                || unorderedAspect && policy.has(Behaviour.RUNS_ASPECTS_BEFORE_REPLAY);
     }
 
     /** Returns whether a replay's checks see its result, in place of an exception that says that it is a duplicate. */

@@ -2,7 +2,6 @@
 package io.nebis.spring.core;
 
 import io.nebis.jni.Answer;
-import io.nebis.jni.Behaviour;
 import io.nebis.jni.Header;
 import io.nebis.jni.NativeCall;
 import io.nebis.jni.NativeRules;
@@ -11,6 +10,7 @@ import io.nebis.jni.Response;
 import io.nebis.spring.IdempotentException;
 import io.nebis.spring.IdempotentInvocation;
 import io.nebis.spring.RepeatSubmitException;
+import io.nebis.spring.compat.Replays;
 import io.nebis.spring.listener.ListenerResults;
 import io.nebis.spring.listener.SkippedListener;
 import io.nebis.spring.method.ExceptionCodec;
@@ -34,6 +34,7 @@ final class Answers {
     private static final List<Header> REPLAYED = List.of(new Header("Idempotency-Replayed", "true"));
 
     private final ProtectedMethod method;
+    private final Replays variant;
     private final MethodKind kind;
     private final ValueCodec values;
     private final boolean isJob;
@@ -44,6 +45,7 @@ final class Answers {
     Answers(ProtectedMethod method, DuplicateValues duplicates) {
         this.method = method;
         this.duplicates = duplicates;
+        variant = method.compat().replays();
         kind = method.kind();
         values = method.values();
         isJob = values.isVoid() && MethodKind.isScheduled(method.method());
@@ -55,7 +57,7 @@ final class Answers {
         try {
             value = valueOf(call, invocation, cause);
         } catch (IdempotentException refusal) {
-            if (method.has(Behaviour.REPORTS_UNFINISHED_WORK) && refusal.getHttpResponse() != null
+            if (variant.reportsUnfinishedWork() && refusal.getHttpResponse() != null
                     && NativeRules.redeliveryFor(refusal.getProblem()) != NativeRules.Redelivery.FAIL) {
                 invocation.request().protectStatus(refusal);
             }
@@ -74,12 +76,9 @@ final class Answers {
         if (isOpen && kind == MethodKind.CONTROLLER) {
             invocation.request().setHeader(UnfinishedRequest.HEADER, "true"); // also for the application's handlers
         }
-        // Under earlier defaults, a step whose resolver does not know yet keeps its own 409, which has Retry-After.
-        boolean keepsAnswerOfStep = !method.has(Behaviour.ENFORCES_STEP_RULES)
-                && failure instanceof RepeatSubmitException ofStep && "outcome-unknown".equals(ofStep.getProblem());
-        if (invocation.unfinished() != null && !keepsAnswerOfStep) {
+        if (invocation.unfinished() != null && !variant.keepsAnswerOfStep(failure)) {
             invocation.request().protectStatus(invocation.unfinished());
-        } else if (method.usesDeclaredRepeatRules() && failure instanceof IdempotentException refusal
+        } else if (variant.usesDeclaredRepeatRules() && failure instanceof IdempotentException refusal
                 && refusal.getHttpResponse() != null) {
             invocation.request().protectStatus(refusal);
         }
@@ -91,7 +90,7 @@ final class Answers {
             own.initHttpResponse(call.httpResponse());
         }
         if (!method.steps().isEmpty() && UnfinishedRequest.isOpen(call.answer())) {
-            boolean mayStillSucceed = method.has(Behaviour.ENFORCES_STEP_RULES)
+            boolean mayStillSucceed = method.compat().rules().steps().isEnforced()
                     && (method.abandoned().isPresent() || !"unfinished".equals(call.answer().problem()));
             invocation.leftUnfinished(
                     new UnfinishedRequest(call.answer(), call.httpResponse(), failure, mayStillSucceed));
@@ -171,7 +170,7 @@ final class Answers {
             throw new IdempotentException(answer.problem(), answer.message(), answer.retryAfterMillis(),
                     call.httpResponse(), cause);
         }
-        boolean needsValue = !finished && kind == MethodKind.SERVICE && method.has(Behaviour.REPORTS_UNFINISHED_WORK);
+        boolean needsValue = !finished && kind == MethodKind.SERVICE && variant.reportsUnfinishedWork();
         boolean mayReturn = finished || kind != MethodKind.LISTENER && !(needsValue && values.isVoid());
         if (answer.produced() && mayReturn) {
             return decode(answer, invocation);

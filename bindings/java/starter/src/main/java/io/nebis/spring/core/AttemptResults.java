@@ -332,7 +332,7 @@ final class AttemptResults {
             return true;
         }
         return failure == nestedFailure || failure instanceof IdempotentException own && own.getHttpResponse() != null
-                && (method.effects().isDeclared() || ReturnTypes.returnsMono(method.method()));
+                && method.compat().replays().recognizesNestedRefusals(ReturnTypes.returnsMono(method.method()));
     }
 
     /** The engine removes credentials, unless {@code http.replay-headers} names them. */

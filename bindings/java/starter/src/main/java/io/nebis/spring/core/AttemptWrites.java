@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
-import io.nebis.jni.Behaviour;
 import io.nebis.jni.Certainty;
 import io.nebis.spring.effects.WriteWatch;
 import io.nebis.spring.effects.Writes;
@@ -51,14 +50,14 @@ final class AttemptWrites {
                 && facts.declaration() == Declaration.GENERAL_RETRY && decision.certainty() == Certainty.NOT_EXECUTED;
         Certainty newest = isFreedInGeneral ? AttemptRules.NEWEST.decide(facts, writes).certainty() : null;
         if ((newest == Certainty.UNKNOWN || newest == Certainty.REJECTED) && !reported.getAndSet(true)) {
-            method.operation().reportUnenforced(Behaviour.LIMITS_GENERAL_EXCEPTION_RULES, "the general "
+            method.compat().rules().generalExceptions().report(method.operation(), "the general "
                     + "retryable-exceptions or classifier has freed a key after a possible effect");
         }
         return decision;
     }
 
     private Decision inDoubt(Facts facts, Decision held) {
-        boolean holds = method.has(Behaviour.HOLDS_DOUBTFUL_FAILURES);
+        boolean holds = method.compat().rules().doubtfulFailures().isEnforced();
         Decision decision = holds ? held : method.contract().rules().decide(facts, watch.assumedWrites());
         if (reported.getAndSet(true)) {
             return decision;
@@ -66,7 +65,7 @@ final class AttemptWrites {
         if (holds) {
             LOG.warn("Operation '" + method.name() + "': the outcome is unknown, because " + problem());
         } else if (decision.certainty() != Certainty.UNKNOWN) {
-            method.operation().reportUnenforced(Behaviour.HOLDS_DOUBTFUL_FAILURES, problem());
+            method.compat().rules().doubtfulFailures().report(method.operation(), problem());
         }
         return decision;
     }

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
-import io.nebis.jni.Behaviour;
 import io.nebis.spring.boot.NebisStartupException;
 import io.nebis.spring.checks.StartupChecks;
+import io.nebis.spring.compat.SafetyRules;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
@@ -23,7 +24,7 @@ final class Declarations {
         checkFailures(methods.stream().filter(method -> method.successRule().needsExpression()).toList());
         warnOfEnvelopes(methods.stream().filter(method -> method.successRule().looksLikeEnvelope()).toList());
         methods.stream().filter(method -> !method.classifier().generalRetrySettings().isEmpty())
-                .collect(Collectors.groupingBy(method -> method.has(Behaviour.LIMITS_GENERAL_EXCEPTION_RULES)))
+                .collect(Collectors.groupingBy(method -> method.compat().rules().generalExceptions().isEnforced()))
                 .forEach(Declarations::warnOfGeneralRetries);
     }
 
@@ -48,7 +49,7 @@ final class Declarations {
                 ? "frees no key of these methods once an effect may have happened: " + names + ". If it does prove "
                         + "that a method had no effect, give it to that operation, as in " + lines
                 : "frees the keys of these methods even after an effect, which a retry then repeats: " + names + ". "
-                        + Behaviour.LIMITS_GENERAL_EXCEPTION_RULES.howToEnforce()));
+                        + first.compat().rules().generalExceptions().behaviour().howToEnforce()));
     }
 
     private static void checkEffects(List<ProtectedMethod> undeclared) {
@@ -58,7 +59,7 @@ final class Declarations {
         String remedy = "Set effects = \"database\" on a method that changes only rows, through the application's data "
                 + "sources and on its own thread. Set effects = \"external\" on any other; it then runs at most once. "
                 + "nebis.idempotent.effects sets one of them for all methods.";
-        report(undeclared, Behaviour.REQUIRES_EFFECTS, problem,
+        report(undeclared, SafetyRules::effects, problem,
                 "Nebis has to guess, and may repeat an effect or replay a failure.", remedy);
     }
 
@@ -72,22 +73,23 @@ final class Declarations {
                 + undeclared.stream().map(method -> method.successRule().advice() + " on "
                         + StartupChecks.describe(method.method())).distinct().sorted()
                 .collect(Collectors.joining("; ")) + ".";
-        report(undeclared, Behaviour.REQUIRES_FAILURE_EXPRESSION, problem,
+        report(undeclared, SafetyRules::failureExpression, problem,
                 "A success runs again if Nebis has seen no write.", remedy);
     }
 
-    private static void report(List<ProtectedMethod> undeclared, Behaviour rule, String problem, String risk,
-                               String remedy) {
+    private static void report(List<ProtectedMethod> undeclared, Function<SafetyRules, SafetyRules.Rule> select,
+                               String problem, String risk, String remedy) {
         if (undeclared.isEmpty()) {
             return;
         }
-        if (undeclared.stream().anyMatch(method -> method.has(rule))) {
+        if (undeclared.stream().anyMatch(method -> select.apply(method.compat().rules()).isEnforced())) {
             throw new NebisStartupException(problem, remedy);
         }
+        SafetyRules.Rule rule = select.apply(undeclared.get(0).compat().rules());
         // Without `defaults`, the engine's one warning gives the risk and the lines to add.
         if (undeclared.stream().anyMatch(method -> method.requestedSetting("defaults") != null)) {
-            LOG.warn(problem + " " + risk + " " + remedy + " " + rule.howToEnforce());
+            LOG.warn(problem + " " + risk + " " + remedy + " " + rule.behaviour().howToEnforce());
         }
-        undeclared.forEach(method -> method.operation().countUnenforced(rule));
+        undeclared.forEach(method -> method.operation().countUnenforced(rule.behaviour()));
     }
 }

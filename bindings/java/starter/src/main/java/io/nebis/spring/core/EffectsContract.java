@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
-import io.nebis.jni.Behaviour;
 import io.nebis.spring.RejectedException;
+import io.nebis.spring.compat.WriteWatching;
 import io.nebis.spring.effects.DeclaredEffects;
 import io.nebis.spring.effects.DoubtResolver;
 import io.nebis.spring.effects.R2dbcWatcher;
@@ -35,10 +35,11 @@ record EffectsContract(AttemptRules rules, Guesses guesses, boolean watchesWrite
 
     static EffectsContract of(IdempotentMethod method, OperationPolicy policy, Collaborators shared) {
         DoubtResolver resolver = shared.beans().getBean(DoubtResolver.class);
+        AttemptRules rules = policy.compat().writes().attemptRules();
         return switch (policy.effects()) {
-            case DATABASE -> new EffectsContract(rulesOf(policy), null, true, resolver);
+            case DATABASE -> new EffectsContract(rules, null, true, resolver);
             // The watch shows whether a rollback of the caller's transaction would lose rows of this method.
-            case EXTERNAL -> new EffectsContract(rulesOf(policy), null, obstacle(method, shared) == null, resolver);
+            case EXTERNAL -> new EffectsContract(rules, null, obstacle(method, shared) == null, resolver);
             case UNDECLARED -> guessed(method, policy, shared, resolver);
         };
     }
@@ -46,12 +47,6 @@ record EffectsContract(AttemptRules rules, Guesses guesses, boolean watchesWrite
     /** Returns whether a listener's exception is about its message, and so is no sign of an outage. */
     boolean isRefusal(Throwable failure) {
         return guesses == null ? failure instanceof RejectedException : guesses.isRefusal(failure);
-    }
-
-    private static AttemptRules rulesOf(OperationPolicy policy) {
-        return new AttemptRules(policy.has(Behaviour.ENFORCES_STEP_RULES),
-                policy.has(Behaviour.FREES_FAILURES_WITHOUT_EFFECT),
-                policy.has(Behaviour.LIMITS_GENERAL_EXCEPTION_RULES));
     }
 
     private static void checkMark(IdempotentMethod method, Collaborators shared) {
@@ -68,14 +63,9 @@ record EffectsContract(AttemptRules rules, Guesses guesses, boolean watchesWrite
 
     private static EffectsContract guessed(IdempotentMethod method, OperationPolicy policy, Collaborators shared,
             DoubtResolver resolver) {
-        // Nobody has said that its effects are rows, so a failure without a write proves nothing.
-        boolean needsDeclaration = policy.has(Behaviour.HOLDS_EFFECTS_OUTSIDE_TRANSACTION)
-                && "execute".equals(method.mode());
-        // These settings say that the method has effects which Nebis cannot see.
-        boolean onlyRows = policy.has(Behaviour.RETRIES_UNCOMMITTED_FAILURES) && !needsDeclaration
-                && !"execute".equalsIgnoreCase(policy.requested("mode")) && policy.requested("unlisted") == null
-                && !"ask".equals(method.operation().setting("on-unknown"));
-        return new EffectsContract(rulesOf(policy), new GuessedRules(method.operation(), onlyRows),
+        WriteWatching writes = policy.compat().writes();
+        boolean onlyRows = writes.assumesOnlyRows(method.operation(), policy::requested);
+        return new EffectsContract(writes.attemptRules(), new GuessedRules(method.operation(), onlyRows),
                 onlyRows && List.of("execute", "atomic").contains(method.mode()) && seesAllWrites(method, shared),
                 resolver);
     }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
-import io.nebis.jni.Behaviour;
 import io.nebis.spring.Idempotent;
+import io.nebis.spring.compat.Compatibility;
 import io.nebis.spring.effects.DeclaredEffects;
 import io.nebis.spring.steps.Step;
 import java.lang.reflect.Method;
@@ -13,7 +13,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.springframework.util.DigestUtils;
@@ -27,7 +26,6 @@ final class OperationPolicy {
     /** The engine gives a step these settings of its request. */
     private static final List<String> INHERITED = List.of("defaults", "datasource-name", "table-name", "shards");
     private static final int LONGEST_NAME = 64;
-    private static final int FIRST_SCHEME_OF_0_3 = 4;
 
     private final String name;
     private final ApplicationSettings application;
@@ -35,7 +33,7 @@ final class OperationPolicy {
     private final OperationPolicy parent;
     private final List<String> steps;
     private final boolean hasWindow;
-    private final Set<Behaviour> behaviours;
+    private final Compatibility compat;
     private final DeclaredEffects effects;
     private final Map<String, String> annotated = new LinkedHashMap<>();
 
@@ -81,9 +79,12 @@ final class OperationPolicy {
             }
             put(BusinessFields.PREFIX + parts[0].strip(), parts[1].strip());
         }
-        behaviours = Behaviour.of(requested("defaults"));
         hasWindow = !annotation.window().isEmpty();
         effects = steps.isEmpty() ? chooseEffects() : effectsOfSteps();
+        compat = Compatibility.of(requested("defaults"), effects, inGeneral("request-hash-scheme"));
+        if (!steps.isEmpty() && compat.writes().freesFailuresWithoutEffect()) {
+            allowCorrectedRequests();
+        }
         if (hasWindow) {
             putWindow(placeholders.apply(annotation.window()).strip());
         }
@@ -150,33 +151,17 @@ final class OperationPolicy {
         return hasWindow;
     }
 
-    /** Some settings depend on them, so they are needed before the operation is registered. */
-    Set<Behaviour> behaviours() {
-        return behaviours;
-    }
-
-    boolean has(Behaviour behaviour) {
-        return behaviours.contains(behaviour);
+    Compatibility compat() {
+        return compat;
     }
 
     DeclaredEffects effects() {
         return effects;
     }
 
-    /** A method that declares its effects has these rules for repeats and refusals with any defaults. */
-    boolean usesDeclaredRepeatRules() {
-        return effects.isDeclared() || has(Behaviour.USES_DECLARED_REPEAT_RULES);
-    }
-
     /** Returns whether nothing but guessing would tell what the method's failures mean. */
     boolean needsEffects() {
         return !effects.isDeclared() && !hasWindow && requested("mode") == null;
-    }
-
-    /** Instances of release 0.2.0 still share the records, and must be able to read them. */
-    boolean writesOldFormats() {
-        String scheme = inGeneral("request-hash-scheme"); // the engine has checked it
-        return scheme != null && Integer.parseInt(scheme.strip()) < FIRST_SCHEME_OF_0_3;
     }
 
     boolean namesBean(String key, String value) {
@@ -251,9 +236,6 @@ final class OperationPolicy {
                     ? "a window; give it a key" : "effects; set them on each step"));
         }
         annotated.putIfAbsent("mode", "execute");
-        if (has(Behaviour.FREES_FAILURES_WITHOUT_EFFECT)) {
-            allowCorrectedRequests();
-        }
         return DeclaredEffects.EXTERNAL;
     }
 

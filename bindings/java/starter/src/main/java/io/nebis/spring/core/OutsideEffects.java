@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
-import io.nebis.jni.Behaviour;
 import io.nebis.spring.IdempotentContext;
 import io.nebis.spring.checks.StartupChecks;
 import io.nebis.spring.effects.DeclaredEffects;
@@ -67,11 +66,10 @@ final class OutsideEffects implements CallingAttempt {
                     + destination + ", which a rollback does not undo. Move the call into an @IdempotentStep with "
                     + "effects = \"external\", or give this method those effects. If the call changes nothing, send it "
                     + "with the header OutgoingCalls.READ.";
-            if (method.has(Behaviour.REFUSES_CALLS_OUTSIDE_STEPS)) {
+            if (method.compat().rules().callsOutsideSteps().stops(method.operation(), problem)) {
                 LOG.warn("The call was not sent: " + problem); // a fallback may hide the exception
                 throw new IllegalStateException(problem); // Nebis' own exceptions would ask the client to retry
             }
-            method.operation().reportUnenforced(Behaviour.REFUSES_CALLS_OUTSIDE_STEPS, problem);
         }
         markStart();
     }

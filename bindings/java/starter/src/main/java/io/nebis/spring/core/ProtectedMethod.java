@@ -2,7 +2,6 @@
 package io.nebis.spring.core;
 
 import io.nebis.jni.AsyncCall;
-import io.nebis.jni.Behaviour;
 import io.nebis.jni.BrokerMessage;
 import io.nebis.jni.NativeCall;
 import io.nebis.jni.NativeEngine;
@@ -18,6 +17,7 @@ import io.nebis.spring.StepFault;
 import io.nebis.spring.checks.StartupChecks;
 import io.nebis.spring.checks.StepChecks;
 import io.nebis.spring.checks.SuspendChecks;
+import io.nebis.spring.compat.Compatibility;
 import io.nebis.spring.effects.ConnectionProbe;
 import io.nebis.spring.effects.DeclaredEffects;
 import io.nebis.spring.listener.Delivery;
@@ -115,8 +115,8 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
         requests.registered(operation);
         plan.registered(operation);
 
-        exceptions = new ExceptionCodec(shared.valueJson(), targetClass.getClassLoader(), policy.writesOldFormats(),
-                step != null);
+        exceptions = new ExceptionCodec(shared.valueJson(), targetClass.getClassLoader(),
+                compat().replays().storesOldFormat(), step != null);
         classifier = new FailureClassifier(operation, policy, contract.rules(),
                 shared.extension(policy, "exception-classifier", IdempotentExceptionClassifier.class));
         answers = new Answers(this, !"return".equals(operation.setting("duplicate-handler")) ? null
@@ -126,8 +126,8 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
             resolver.serve(this);
         }
         listener = kind != MethodKind.LISTENER ? null : new ListenerMethod(method, targetClass, operation,
-                policy.behaviours(), requests.usesMessageIds(), requests.hasOwnKey(), annotation.shared(),
-                policy.hasWindow());
+                compat().replays().handlesListenerFailures(), requests.usesMessageIds(), requests.hasOwnKey(),
+                annotation.shared(), policy.hasWindow());
         if (listener != null) {
             shared.beans().getBeanProvider(Subscriptions.class).ifAvailable(all -> all.add(listener));
         }
@@ -222,7 +222,7 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
 
     @Override
     public boolean needsAcceptance() {
-        return !steps().isEmpty() && has(Behaviour.ENFORCES_STEP_RULES);
+        return !steps().isEmpty() && compat().rules().steps().isEnforced();
     }
 
     Optional<Step> step() {
@@ -256,14 +256,14 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
     /** The proxy is complete only after start-up. */
     AdviceChain advice(Invocation invocation) {
         if (advice == null) {
-            advice = new AdviceChain(invocation.target(), targetClass, policy);
+            advice = new AdviceChain(invocation.target(), targetClass, compat().replays());
         }
         return advice;
     }
 
     @Override
-    public boolean has(Behaviour behaviour) {
-        return policy.has(behaviour);
+    public Compatibility compat() {
+        return policy.compat();
     }
 
     boolean hasWindow() {
@@ -314,7 +314,7 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
 
     @Override
     public boolean usesDeclaredRepeatRules() {
-        return policy.usesDeclaredRepeatRules();
+        return compat().replays().usesDeclaredRepeatRules();
     }
 
     @Override

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
-import io.nebis.jni.Behaviour;
 import io.nebis.jni.NativeEngine;
 import io.nebis.jni.NativeException;
 import io.nebis.spring.IdempotentStep;
@@ -172,10 +171,10 @@ final class ProtectedMethods {
         String problem = other.targetClass().getName() + "." + other.method().getName() + "() also has the bizType '"
                 + method.name() + "', so one would get the other's value and not run; give each its own bizType, or "
                 + "set shared = true on both";
-        if (method.has(Behaviour.REFUSES_SHARED_OPERATION)) {
+        if (method.compat().rules().sharedOperation().isEnforced()) {
             throw new IllegalArgumentException(problem);
         }
-        method.operation().reportUnenforced(Behaviour.REFUSES_SHARED_OPERATION,
+        method.compat().rules().sharedOperation().report(method.operation(),
                 StartupChecks.describe(method.method()) + ": " + problem);
     }
 }

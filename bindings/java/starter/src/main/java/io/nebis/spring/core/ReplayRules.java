@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
-import io.nebis.jni.Behaviour;
 import io.nebis.jni.Header;
 import io.nebis.jni.NativeException;
 import io.nebis.jni.NativeOperation;
@@ -57,13 +56,12 @@ final class ReplayRules {
     ReplayRules(NativeOperation operation, OperationPolicy policy, MethodKind kind, boolean hasWaitingCaller) {
         this.operation = operation;
         boolean checksRepeats = hasWaitingCaller && policy.requested("on-finished") == null;
-        reportsLateRepeats = checksRepeats && !policy.hasWindow()
-                && (policy.has(Behaviour.REFUSES_LATE_REPEATS) || policy.usesDeclaredRepeatRules());
+        reportsLateRepeats = checksRepeats && !policy.hasWindow() && policy.compat().replays().refusesLateRepeats();
         // Without a window, a service's arguments are its business key, and a job may repeat them in any order.
         boolean orderMatters = policy.hasWindow() || kind == MethodKind.CONTROLLER;
         boolean replays =
                 !"mark".equals(operation.setting("mode")) && "enforce".equals(operation.setting("enforcement"));
-        followsSeries = checksRepeats && policy.usesDeclaredRepeatRules() && orderMatters && replays;
+        followsSeries = checksRepeats && policy.compat().replays().usesDeclaredRepeatRules() && orderMatters && replays;
         duplicateMessage = Objects.requireNonNullElse(policy.inGeneral("messages.overrides.duplicate"),
                 "zh".equals(policy.inGeneral("messages.language")) ? "该请求已经提交过，请勿再次提交。"
                         : "This request was already submitted.");

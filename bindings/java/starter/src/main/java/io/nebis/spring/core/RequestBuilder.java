@@ -2,7 +2,6 @@
 package io.nebis.spring.core;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.nebis.jni.Behaviour;
 import io.nebis.jni.NativeException;
 import io.nebis.jni.NativeOperation;
 import io.nebis.jni.Request;
@@ -13,6 +12,8 @@ import io.nebis.spring.IdempotentKeyGenerator;
 import io.nebis.spring.caller.CallerScope;
 import io.nebis.spring.caller.Visitor;
 import io.nebis.spring.compat.NoiseNames;
+import io.nebis.spring.compat.RequestIdentity;
+import io.nebis.spring.compat.SafetyRules;
 import io.nebis.spring.json.ArgumentSubstitutes;
 import io.nebis.spring.key.ControllerInput;
 import io.nebis.spring.key.ExpressionKey;
@@ -31,7 +32,7 @@ import io.nebis.spring.web.BodyUse;
 import io.nebis.spring.web.CurrentRequest;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.EnumMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -65,6 +66,7 @@ final class RequestBuilder {
 
     private final Collaborators shared;
     private final OperationPolicy policy;
+    private final RequestIdentity identity;
     private final ControllerInput input;
     private final boolean returnsNothing;
     private final boolean returnsMono;
@@ -81,7 +83,7 @@ final class RequestBuilder {
     /** Null unless the method is a step. */
     private final StepArguments stepArguments;
     /** Problems that later defaults refuse. They are reported once the operation is registered. */
-    private final Map<Behaviour, String> unenforced = new EnumMap<>(Behaviour.class);
+    private final Map<SafetyRules.Rule, String> unenforced = new LinkedHashMap<>();
     private NativeOperation operation;
     private NoiseNames noiseNames;
     private KeyNoise noise;
@@ -97,6 +99,7 @@ final class RequestBuilder {
         this.shared = shared;
         this.kind = kind;
         this.policy = policy;
+        identity = policy.compat().identity();
         returnsMono = ReturnTypes.returnsMono(method.method());
         returnsNothing = method.method().getReturnType() == void.class
                 || returnsMono && ValueCodec.storedClass(method.method(), method.targetClass()) == Void.class;
@@ -128,7 +131,7 @@ final class RequestBuilder {
         if (policy.requested("max-request-bytes") == null) {
             settings.add("max-request-bytes=64MiB"); // the application has accepted the arguments already
         }
-        if (usesNewFormat(Behaviour.HASHES_SENT_CONTENT)) {
+        if (identity.hashesSentContent()) {
             settings.add("request-forms=true");
         }
         if (ownKey != null) {
@@ -147,24 +150,7 @@ final class RequestBuilder {
 
     /** Returns whether a listener's key is the id of its message. A window is meant for equal content. */
     boolean usesMessageIds() {
-        return bare && usesNewFormat(Behaviour.KEYS_LISTENERS_BY_MESSAGE_ID) && !policy.hasWindow();
-    }
-
-    /** A behaviour that changes keys or hashes stays off while records are written in the old formats. */
-    private boolean usesNewFormat(Behaviour behaviour) {
-        return policy.has(behaviour) && !policy.writesOldFormats();
-    }
-
-    /** Returns whether what the client sent is hashed, in place of a controller's arguments. */
-    private boolean hashesSentContent() {
-        if (input == null || !seesHttp()) {
-            return false;
-        }
-        // Release 0.2.0 refused Mono methods, so they have no records to stay compatible with.
-        if (returnsMono || usesNewFormat(Behaviour.HASHES_SENT_CONTENT)) {
-            return true;
-        }
-        return !policy.writesOldFormats() && argumentsMissContent();
+        return bare && identity.usesMessageIds() && !policy.hasWindow();
     }
 
     private boolean argumentsMissContent() {
@@ -182,10 +168,10 @@ final class RequestBuilder {
     /** Reads the effective settings, and refuses those that this method cannot serve. */
     void registered(NativeOperation registered) {
         operation = registered;
-        unenforced.forEach(operation::reportUnenforced);
+        unenforced.forEach((rule, problem) -> rule.report(operation, problem));
         noiseNames = new NoiseNames(operation.list("noise"));
         keyParts = new KeyParts(shared.argumentJson(), noiseNames::removeFrom);
-        List<String> pointers = policy.writesOldFormats() ? List.of() : operation.argumentNoise();
+        List<String> pointers = identity.correctsHashes() ? operation.argumentNoise() : List.of();
         noise = new KeyNoise(pointers.stream().filter(pointer -> !noiseNames.cover(pointer)).toList(), input != null,
                 parameters, shared.argumentJson());
         if (isStep) {
@@ -204,14 +190,12 @@ final class RequestBuilder {
                 && !(operation.setting("key-expression") + operation.setting("key-generator")).isEmpty();
         bare = ownKey == null && !keyInHeader && !engineComputes && operation.setting("key-fields").isEmpty();
         keyIsToken = !operation.setting("key-from-token").isEmpty();
-        if (hashesSentContent()) {
+        if (input != null && seesHttp() && identity.hashesSentContent(returnsMono, argumentsMissContent())) {
             bodyUse = parameters.readsRequest() ? BodyUse.STREAM : BodyUse.ARGUMENTS;
         }
-        // Release 0.2.0 ran a business key once for all the users that it did not recognize.
         boolean businessKey = !bare && !keyInHeader;
-        boolean keepsOldKeys = policy.writesOldFormats() || businessKey && !policy.has(Behaviour.SCOPES_BUSINESS_KEYS);
-        scope = new CallerScope(shared.callers(), operation, keepsOldKeys && !returnsMono,
-                businessKey && returnsNothing && kind != MethodKind.CONTROLLER);
+        scope = new CallerScope(shared.callers(), operation, identity.keepsDeclaredCaller(businessKey, returnsMono),
+                identity.requiresNamedUser(), businessKey && returnsNothing && kind != MethodKind.CONTROLLER);
         if (bare) {
             if (parameters.hideInput() && bodyUse == BodyUse.NONE) {
                 throw new IllegalArgumentException("it reads its input from a stream or the raw request, so its "
@@ -369,7 +353,7 @@ final class RequestBuilder {
         request.arguments(json);
         if (received != null) {
             request.received(received, input.loadsArguments());
-        } else if (hashChanged(arguments) && !policy.writesOldFormats()) {
+        } else if (hashChanged(arguments) && identity.correctsHashes()) {
             request.received(new Request().arguments(json), true);
         }
         return received == null ? null : invocation.exchange().receivedAfterAdvice(otherInput);
@@ -399,19 +383,19 @@ final class RequestBuilder {
         }
         String problem = "its key comes from its arguments, and a user and a job could each run it once; set scope = "
                 + "\"public\" to run it once for all, \"tenant\" for each tenant, or \"caller\" for each user";
-        refuseOrWarn(Behaviour.SCOPES_BUSINESS_KEYS, problem);
+        refuseOrWarn(policy.compat().rules().businessKeyScope(), problem);
     }
 
     private void checkCallerIsVisible() {
         if (webFlux && !returnsMono && policy.requested("scope") == null) {
-            refuseOrWarn(Behaviour.REQUIRES_VISIBLE_CALLER,
+            refuseOrWarn(policy.compat().rules().visibleCaller(),
                     "it cannot see the caller in the Reactor context, so users could share its keys; return a "
                     + "Mono, or put the user into the key and set scope = \"public\"");
         }
     }
 
-    private void refuseOrWarn(Behaviour rule, String problem) {
-        if (policy.has(rule)) {
+    private void refuseOrWarn(SafetyRules.Rule rule, String problem) {
+        if (rule.isEnforced()) {
             throw new IllegalArgumentException(problem);
         }
         unenforced.put(rule, problem);

@@ -3,7 +3,6 @@ package io.nebis.spring.core;
 
 import io.nebis.jni.Answer;
 import io.nebis.jni.Attempt;
-import io.nebis.jni.Behaviour;
 import io.nebis.jni.Header;
 import io.nebis.jni.NativeCall;
 import io.nebis.jni.Response;
@@ -66,10 +65,7 @@ final class RunningAttempt implements Execution, IdempotentContext, StepCaller, 
         this.invocation = invocation;
         this.inner = inner;
         effects = method.contract().watchesWrites()
-                ? new Effects(method.effects().isDeclared(), method.contract().resolver()) : null;
-        if (effects != null && method.has(Behaviour.HOLDS_EFFECTS_OUTSIDE_TRANSACTION)) {
-            effects.guardWrites();
-        }
+                ? method.compat().writes().newWatch(method.contract().resolver()) : null;
         results = new AttemptResults(method, call, invocation, effects);
         exchange = inner == null && method.stored().storesResponses() ? invocation.exchange() : null;
     }
@@ -95,8 +91,7 @@ final class RunningAttempt implements Execution, IdempotentContext, StepCaller, 
     Object run() throws Throwable {
         Object value = null;
         Throwable failure = null;
-        // An undeclared method is watched with its aspects, and a declared one only in the inner advice.
-        boolean watchesHere = effects != null && !method.effects().isDeclared();
+        boolean watchesHere = effects != null && method.compat().writes().includesAspects();
         if (watchesHere) {
             effects.start();
         }
@@ -375,7 +370,7 @@ final class RunningAttempt implements Execution, IdempotentContext, StepCaller, 
             released.join();
             return method.run(invocation, target);
         }
-        boolean watchesHere = effects != null && method.effects().isDeclared();
+        boolean watchesHere = effects != null && !method.compat().writes().includesAspects();
         if (watchesHere) {
             effects.start();
         } else if (effects != null && !effects.watchesThisThread()) {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
-import io.nebis.jni.Behaviour;
 import io.nebis.jni.NativeOperation;
 import io.nebis.jni.Response;
 import io.nebis.jni.Result;
@@ -41,16 +40,17 @@ final class StoredValues {
         method = owner.method();
         NativeOperation operation = owner.operation();
         boolean controller = owner.kind() == MethodKind.CONTROLLER;
+        boolean oldFormat = policy.compat().replays().storesOldFormat();
         storesValues = !"mark".equals(owner.mode()) && !"0".equals(operation.setting("max-response-bytes"));
-        storesResponses = storesValues && controller && owner.requests().seesHttp() && !policy.writesOldFormats()
+        storesResponses = storesValues && controller && owner.requests().seesHttp() && !oldFormat
                 && CHECKS_OF_VALUES.stream().noneMatch(owner::hasAnnotation);
-        needsExactReplay = owner.isStep() && policy.has(Behaviour.ENFORCES_STEP_RULES);
+        needsExactReplay = owner.isStep() && policy.compat().rules().steps().isEnforced();
         maxResponseBytes = Math.max(bytes(operation, "max-response-bytes"), bytes(operation, "max-spilled-bytes"));
         maxCapturedBytes = owner.needsAcceptance() ? Integer.MAX_VALUE : maxResponseBytes;
         if (storesValues && !(storesResponses && "execute".equals(owner.mode()))) {
             StartupChecks.checkStorable(method, owner.targetClass(), controller && !storesResponses);
         }
-        codec = new ValueCodec(method, owner.targetClass(), json, policy.writesOldFormats(), maxResponseBytes);
+        codec = new ValueCodec(method, owner.targetClass(), json, oldFormat, maxResponseBytes);
     }
 
     /** Returns whether an HTTP request's response is stored in place of the method's value. */

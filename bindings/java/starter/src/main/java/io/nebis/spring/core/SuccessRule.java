@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
-import io.nebis.jni.Behaviour;
 import io.nebis.jni.Response;
 import io.nebis.spring.checks.ExpressionFit;
 import io.nebis.spring.effects.DeclaredEffects;
@@ -52,7 +51,7 @@ final class SuccessRule {
         writesOwnResponse = isController && new Parameters(method.method()).has(OWN_RESPONSE);
         boolean applies = policy.effects() == DeclaredEffects.DATABASE && !method.isStep();
         boolean isOwn = policy.isOwn(FailureExpression.SETTING);
-        boolean canFailWithoutEffect = policy.has(Behaviour.FREES_FAILURES_WITHOUT_EFFECT)
+        boolean canFailWithoutEffect = policy.compat().writes().freesFailuresWithoutEffect()
                 && (!policy.steps().isEmpty() || method.annotation().marksEffectStart());
         if (isOwn && !applies && !canFailWithoutEffect) {
             throw new IllegalArgumentException("failureExpression is only for a method with effects = \"database\" "
@@ -137,7 +136,7 @@ final class SuccessRule {
     private boolean needsNoExpression(ProtectedMethod method, boolean hasGeneralSetting) {
         boolean isListener = method.kind() == MethodKind.LISTENER
                 || method.hasAnnotation("org.springframework.context.event.EventListener");
-        boolean usesNewRule = hasGeneralSetting || method.has(Behaviour.REQUIRES_FAILURE_EXPRESSION);
+        boolean usesNewRule = hasGeneralSetting || method.compat().rules().failureExpression().isEnforced();
         return returnsNothing() ? isListener || usesNewRule
                 : usesNewRule && ListenerResults.acknowledgment(type.toClass()) != null;
     }

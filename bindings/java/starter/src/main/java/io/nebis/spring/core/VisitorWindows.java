@@ -3,7 +3,6 @@ package io.nebis.spring.core;
 
 import io.nebis.jni.Answer;
 import io.nebis.jni.AsyncCall;
-import io.nebis.jni.Behaviour;
 import io.nebis.jni.Certainty;
 import io.nebis.jni.NativeCall;
 import io.nebis.jni.NativeEngine;
@@ -58,8 +57,8 @@ final class VisitorWindows {
         // Older defaults, and this setting, take the same content from another address for a retry.
         boolean ignoresAddress = Objects.toString(policy.inGeneral("http.unbound-names"), "").toLowerCase(Locale.ROOT)
                 .contains("x-forwarded-for");
-        enabled = policy.hasWindow() && policy.has(Behaviour.USES_DECLARED_REPEAT_RULES) && !ignoresAddress
-                && !policy.writesOldFormats() && "enforce".equals(operation.setting("enforcement"));
+        enabled = policy.hasWindow() && policy.compat().identity().separatesVisitors() && !ignoresAddress
+                && "enforce".equals(operation.setting("enforcement"));
         sessions = SingletonSupplier.of(() -> register(engine, policy));
     }
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.jdbc;
 
-import io.nebis.jni.Behaviour;
 import io.nebis.jni.Certainty;
 import io.nebis.jni.Ending;
 import io.nebis.jni.NativeCall;
@@ -173,7 +172,7 @@ final class AtomicAttempt {
 
     /** A retry after a rollback or a crash must not repeat what another transaction of the method has committed. */
     private Object proceed(MethodInvocation invocation) throws Throwable {
-        if (!declared || claim != null || !execution.method().has(Behaviour.HOLDS_EFFECTS_OUTSIDE_TRANSACTION)) {
+        if (!declared || claim != null || !execution.method().compat().writes().holdsEffectsOutsideTransaction()) {
             return invocation.proceed();
         }
         Effects effects = execution.effects().orElseThrow();

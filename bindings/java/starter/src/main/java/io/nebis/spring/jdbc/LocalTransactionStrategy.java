@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.jdbc;
 
-import io.nebis.jni.Behaviour;
 import io.nebis.jni.NativeEngine;
 import io.nebis.jni.NativeException;
 import io.nebis.spring.IdempotentException;
@@ -70,7 +69,7 @@ final class LocalTransactionStrategy implements TransactionStrategy {
             boolean hasOnlyInnerTransactions = method.effects() == DeclaredEffects.DATABASE && !transactional
                     && !method.returnsFuture();
             return new ExecutePlan(transactional, false,
-                    hasOnlyInnerTransactions && method.has(Behaviour.MARKS_WRITES) ? recordDatabase(method) : null);
+                    hasOnlyInnerTransactions && method.compat().writes().marksWrites() ? recordDatabase(method) : null);
         }
         String obstacle = isOnRecordDatabase(method, transaction) ? obstacle(method, transaction) : ELSEWHERE;
         if (obstacle != null) {

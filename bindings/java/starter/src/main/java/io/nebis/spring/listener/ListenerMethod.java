@@ -1,18 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.listener;
 
-import io.nebis.jni.Behaviour;
 import io.nebis.jni.NativeOperation;
 import java.lang.reflect.Method;
-import java.util.Set;
 
 /**
  * An {@code @Idempotent} method that a container calls.
  *
+ * @param handlesFailures its defaults pause the listener during an outage, and park messages
  * @param keyedById the key is the message's id
  * @param ownKey the application computes the key
  * @param shared other methods use the same records
  * @param windowed its records are meant to expire soon
  */
-public record ListenerMethod(Method method, Class<?> targetClass, NativeOperation operation, Set<Behaviour> behaviours,
+public record ListenerMethod(Method method, Class<?> targetClass, NativeOperation operation, boolean handlesFailures,
                              boolean keyedById, boolean ownKey, boolean shared, boolean windowed) { }

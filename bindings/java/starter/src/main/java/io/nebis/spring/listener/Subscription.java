@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.listener;
 
-import io.nebis.jni.Behaviour;
 import io.nebis.jni.BrokerMessage;
 import io.nebis.jni.NativeConsumer;
 import io.nebis.jni.NativeOperation;
@@ -67,7 +66,7 @@ abstract class Subscription implements NativeConsumer.DeadLetters {
         Map<String, NativeConsumer> byName = new HashMap<>();
         int own = hasOwnErrorHandling() ? NativeConsumer.OWN_ERROR_HANDLING : 0;
         for (ListenerMethod method : methods) {
-            if (method.behaviours().contains(Behaviour.HANDLES_LISTENER_FAILURES)) {
+            if (method.handlesFailures()) {
                 handlesFailures = true;
             }
             if (method.keyedById() && origin() != null) {

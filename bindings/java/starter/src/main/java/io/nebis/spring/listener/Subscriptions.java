@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.listener;
 
-import io.nebis.jni.Behaviour;
 import io.nebis.jni.NativeConsumer;
 import java.time.Duration;
 import java.util.List;
@@ -74,7 +73,7 @@ public final class Subscriptions implements SmartLifecycle, ApplicationListener<
     }
 
     private int flagsOf(ListenerMethod method) {
-        boolean byDefault = method.behaviours().contains(Behaviour.HANDLES_LISTENER_FAILURES);
+        boolean byDefault = method.handlesFailures();
         boolean parks = onUnknown == null ? byDefault : onUnknown == Redelivery.OnUnknown.PARK;
         boolean pauses = Objects.requireNonNullElse(pauseOnOutage, byDefault);
         return (parks ? NativeConsumer.PARK_UNKNOWN : 0) | (pauses ? NativeConsumer.PAUSE_ON_OUTAGE : 0);

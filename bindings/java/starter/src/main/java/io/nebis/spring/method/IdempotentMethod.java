@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.method;
 
-import io.nebis.jni.Behaviour;
 import io.nebis.jni.NativeOperation;
 import io.nebis.spring.Idempotent;
+import io.nebis.spring.compat.Compatibility;
 import io.nebis.spring.effects.DeclaredEffects;
 import java.lang.reflect.Method;
 import java.util.stream.Stream;
@@ -48,10 +48,8 @@ public interface IdempotentMethod {
     /** Returns the effective mode, such as "atomic"; null until it is registered. */
     String mode();
 
-    /** Returns whether the method's {@code defaults} switch this on. */
-    default boolean has(Behaviour behaviour) {
-        return false;
-    }
+    /** Returns the variants that the method's defaults and declarations select. */
+    Compatibility compat();
 
     /** Returns whether the method is a step, whose value is stored even if it wrote nothing. */
     default boolean isStep() {

@@ -2,7 +2,6 @@
 package io.nebis.spring.steps;
 
 import io.nebis.jni.Answer;
-import io.nebis.jni.Behaviour;
 import io.nebis.jni.Certainty;
 import io.nebis.jni.Result;
 import io.nebis.jni.StepReport;
@@ -58,10 +57,9 @@ public final class StepCall {
             return;
         }
         String problem = "advice has called the step '" + method.name() + "' again after a possible effect";
-        if (method.has(Behaviour.ENFORCES_STEP_RULES)) {
+        if (method.compat().rules().steps().stops(method.operation(), problem)) {
             throw (T) (earlier != null ? earlier : new OutcomeUnknownException(problem));
         }
-        method.operation().reportUnenforced(Behaviour.ENFORCES_STEP_RULES, problem);
     }
 
     /** Call it in the step's transaction, after its method. Throws if that has changed an entity in vain. */
@@ -74,11 +72,10 @@ public final class StepCall {
         String problem = "the step '" + method.name() + "' has set " + unsaved.getDeclaringClass().getSimpleName() + "."
                 + unsaved.getName() + " without saving it. The entity of a replayed step is detached; pass its id, "
                 + "and load it in this step";
-        if (method.has(Behaviour.ENFORCES_STEP_RULES)) {
+        if (method.compat().rules().steps().stops(method.operation(), problem)) {
             interrupt();
             throw new IdempotentException("misconfigured", problem, 0, null, null);
         }
-        method.operation().reportUnenforced(Behaviour.ENFORCES_STEP_RULES, problem);
     }
 
     public void recording(Result result) {
@@ -92,7 +89,7 @@ public final class StepCall {
         if (failure != null) {
             caller.calledSteps().failed(failure, id, answer.rejected());
         } else if (writes == Writes.NONE && method.effects() == DeclaredEffects.DATABASE
-                && !method.has(Behaviour.HOLDS_EFFECTS_OUTSIDE_TRANSACTION)) {
+                && !method.compat().writes().holdsEffectsOutsideTransaction()) {
             report(StepReport.WROTE_NOTHING);
         }
     }

@@ -2,7 +2,6 @@
 package io.nebis.spring.steps;
 
 import io.nebis.jni.Answer;
-import io.nebis.jni.Behaviour;
 import io.nebis.jni.Response;
 import io.nebis.jni.StepReport;
 import io.nebis.spring.IdempotentException;
@@ -55,10 +54,9 @@ public record StepReplay(IdempotentMethod method, ValueCodec values, ExceptionCo
         }
         if (!StepArguments.restoreChanges(stored, call.changes())) {
             String problem = "its changes to its arguments cannot be repeated";
-            if (method.has(Behaviour.ENFORCES_STEP_RULES)) {
+            if (method.compat().rules().steps().stops(method.operation(), problem)) {
                 throw unreadable(problem, null);
             }
-            method.operation().reportUnenforced(Behaviour.ENFORCES_STEP_RULES, problem);
         }
         return value;
     }
@@ -66,7 +64,7 @@ public record StepReplay(IdempotentMethod method, ValueCodec values, ExceptionCo
     /** A RejectedException in place of a class that a deploy has removed would pass the request's catch blocks. */
     private Throwable storedException() {
         Throwable failure = exceptions.decode(answer.response());
-        if (method.has(Behaviour.ENFORCES_STEP_RULES) && ExceptionCodec.isStandIn(failure, answer.response())) {
+        if (method.compat().rules().steps().isEnforced() && ExceptionCodec.isStandIn(failure, answer.response())) {
             throw unreadable("the class of its stored exception is missing", null);
         }
         return failure;
