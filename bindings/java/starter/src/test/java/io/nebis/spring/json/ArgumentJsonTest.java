@@ -119,6 +119,6 @@ class ArgumentJsonTest {
     }
 
     private static String digest(Object value) throws IOException {
-        return JSON.digest(value, List.of());
+        return JSON.digest(JSON.tree(value));
     }
 }
