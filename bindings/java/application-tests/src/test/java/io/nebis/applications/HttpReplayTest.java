@@ -162,8 +162,7 @@ class HttpReplayTest {
         }
 
         @PostMapping("/noisy/whole")
-        @Idempotent(bizType = "noisyKey", keyExpression = "#request", scope = "public",
-                settings = {"default-noise=true", "local-cache-millis=0"})
+        @Idempotent(bizType = "noisyKey", keyExpression = "#request", scope = "public", settings = "default-noise=true")
         public String whole(@RequestBody Payment request) {
             return "paid " + RUNS.incrementAndGet();
         }
@@ -249,7 +248,7 @@ class HttpReplayTest {
     static void start() {
         // These operations replay at any time, however slow the machine is.
         app = App.start(List.of(Api.class, Pages.class, Wrapping.class), App.NEW_DEFAULTS, App.EXTERNAL,
-                "nebis.idempotent.on-finished=replay");
+                "nebis.idempotent.on-finished=replay", "nebis.idempotent.operations.noisyKey.local-cache-millis=0");
     }
 
     @AfterAll
