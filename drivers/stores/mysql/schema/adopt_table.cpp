@@ -78,7 +78,7 @@ TableAdoption::TableAdoption(const Catalogue& catalogue, std::string table, std:
 std::vector<std::string> TableAdoption::missing() const {
     std::vector<std::string> all;
     all.reserve(faults_.size());
-    for (const auto& [message, detail, word, in_rows] : faults_)
+    for (const auto& [message, detail, word, in_rows, index] : faults_)
         all.push_back(detail.empty() ? message : message + ", " + detail);
     if (interrupted()) all.emplace_back("an interrupted `up` left a table or triggers behind");
     return all;
