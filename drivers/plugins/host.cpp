@@ -76,7 +76,8 @@ Host::Host(const Settings& settings, const Request* request)
              .parent = nullptr,
              .item = {},
              .step_arguments = {},
-             .saved_arguments = {}};
+             .saved_arguments = {},
+             .previous_key = {}};
 }
 
 nebis_bytes Host::missing(std::string message) {
