@@ -79,7 +79,9 @@ class SetUpTest {
             assertThat(ShopCases.scenarios(report, Verdict.OK)).contains("die before commit", "fail after commit");
             assertThat(report.toString()).contains("a retry can repeat an effect", "nebis.idempotent.defaults=0.6");
         });
-        assertThat(log.getOut().lines()).filteredOn(line -> line.contains("WARN") && line.contains("defaults"))
+        // The method's missing scope has its own warning, which must advise the same value.
+        assertThat(log.getOut()).doesNotContainPattern("defaults(=|: )0\\.[2-5]");
+        assertThat(log.getOut().lines()).filteredOn(line -> line.contains("WARN") && line.contains("repeat"))
                 .singleElement().asString().contains("a retry can repeat an effect", "nebis.idempotent.defaults=0.6");
     }
 
