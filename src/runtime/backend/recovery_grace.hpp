@@ -21,9 +21,10 @@ public:
     /// A new process cannot know whether the store was down until just now. An owner that lives tries again within
     /// seconds, however long its lease is, so this period has a limit.
     Clock::time_point end_of_start(std::chrono::milliseconds lease) const noexcept {
-        return start_.load() + std::min<std::chrono::milliseconds>(lease, max_start_period);
+        return disabled_ ? start_ : start_ + std::min<std::chrono::milliseconds>(lease, max_start_period);
     }
-    void end_start(Clock::time_point now) noexcept { start_ = now - max_start_period; }
+    /// From now on, every expired lease counts as a death.
+    void disable() noexcept { disabled_ = true; }
 
     void failed() noexcept { troubled_ = true; }
     /// True if a call has failed and no write has succeeded since.
@@ -39,6 +40,7 @@ public:
     }
 
     bool spares(std::chrono::milliseconds lease, Clock::time_point now) const noexcept {
+        if (disabled_) return false;
         if (troubled_ || now < end_of_start(lease) || now < healthy_since_.load() + lease) return true;
         // Two thirds of a lease remain when its renewal is due. Much shorter stalls are ignored, or a slow store would
         // suspend recovery indefinitely.
@@ -55,7 +57,8 @@ private:
         return std::chrono::milliseconds(500 << size);
     }
 
-    std::atomic<Clock::time_point> start_;
+    const Clock::time_point start_;
+    std::atomic<bool> disabled_{false};
     std::atomic<bool> troubled_{false};
     std::atomic<Clock::time_point> healthy_since_{Clock::time_point::min()};  ///< the end of the last outage
     std::array<std::atomic<Clock::time_point>, 8> stall_ended_{};  ///< for each size, when the last such stall ended

@@ -89,8 +89,8 @@ public:
     Clock::time_point end_of_start(std::chrono::milliseconds lease) const noexcept {
         return grace_.end_of_start(lease);
     }
-    /// For a simulated crash, whose retry must not wait for that.
-    void end_start_grace() noexcept { grace_.end_start(Clock::now()); }
+    /// For a simulated crash, whose retry must not wait for a grace period.
+    void disable_grace() noexcept { grace_.disable(); }
     /// Reports a call on another connection to this store. If it hung, that may be the only sign of an outage.
     void waited(Clock::time_point sent, Clock::time_point answered) noexcept { grace_.waited(sent, answered); }
     /// True if a call has failed and no write has succeeded since.

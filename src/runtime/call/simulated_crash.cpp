@@ -45,7 +45,7 @@ Result<void> Call::simulate_crash() {
     runner_.end_attempt();
     ctx_.execution.lose();
     ctx_.engine->renewer.await_round();
-    ctx_.store().end_start_grace();
+    ctx_.store().disable_grace();
     const Deadline deadline = Clock::now() + max_crash_time;
     Result<void> result = expire_record_lease(ctx_.store(), execution_state(), deadline);
     if (result && ctx_.rules().gate) {
