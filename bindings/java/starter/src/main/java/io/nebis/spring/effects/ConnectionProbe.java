@@ -2,6 +2,9 @@
 package io.nebis.spring.effects;
 
 import io.nebis.jni.SimulatedCrash;
+import io.nebis.spring.sql.ReadOnlyFunctions;
+import io.nebis.spring.sql.SqlDialect;
+import io.nebis.spring.sql.SqlStatement;
 import java.sql.Connection;
 import java.util.Set;
 import org.springframework.beans.factory.BeanFactory;

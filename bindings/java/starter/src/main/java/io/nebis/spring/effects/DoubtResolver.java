@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.effects;
 
+import io.nebis.spring.sql.ReadOnlyFunctions;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;

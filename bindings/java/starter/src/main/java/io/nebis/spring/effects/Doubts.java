@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.effects;
 
+import io.nebis.spring.sql.Doubt;
+import io.nebis.spring.sql.Inquiry;
+import io.nebis.spring.sql.ReadOnlyFunctions;
+import io.nebis.spring.sql.SqlStatement;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -95,8 +99,9 @@ final class Doubts {
 
     /** Returns what the remaining entries count as under the defaults of release 0.4.0. */
     static Writes assumed(Stream<Entry> remaining) {
-        List<Writes> endings =
-                remaining.filter(entry -> entry.doubt().isAssumedWrite()).map(entry -> entry.ending().get()).toList();
+        List<Writes> endings = remaining
+                .filter(one -> AssumedWrites.include(one.doubt().statement().text(), one.doubt().isCountedAlone()))
+                .map(entry -> entry.ending().get()).toList();
         return Stream.of(Writes.COMMITTED, Writes.IN_DOUBT).filter(endings::contains).findFirst().orElse(Writes.NONE);
     }
 

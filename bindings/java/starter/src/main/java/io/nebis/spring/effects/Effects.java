@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.effects;
 
+import io.nebis.spring.sql.Doubt;
+import io.nebis.spring.sql.ReadOnlyFunctions;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;

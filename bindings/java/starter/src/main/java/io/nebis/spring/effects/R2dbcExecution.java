@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.effects;
 
-import io.nebis.spring.effects.SqlStatement.Kind;
+import io.nebis.spring.sql.ChangedRows;
+import io.nebis.spring.sql.Doubt;
+import io.nebis.spring.sql.SqlErrors;
+import io.nebis.spring.sql.SqlStatement;
+import io.nebis.spring.sql.SqlStatement.Kind;
 import io.r2dbc.spi.R2dbcDataIntegrityViolationException;
 import io.r2dbc.spi.R2dbcException;
 import java.util.List;

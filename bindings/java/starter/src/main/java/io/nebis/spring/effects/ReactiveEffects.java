@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.effects;
 
+import io.nebis.spring.sql.Doubt;
+import io.nebis.spring.sql.ReadOnlyFunctions;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -2,6 +2,10 @@
 package io.nebis.spring.effects;
 
 import io.nebis.spring.json.Supertypes;
+import io.nebis.spring.sql.Doubt;
+import io.nebis.spring.sql.SqlDialect;
+import io.nebis.spring.sql.SqlErrors;
+import io.nebis.spring.sql.SqlStatement;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;

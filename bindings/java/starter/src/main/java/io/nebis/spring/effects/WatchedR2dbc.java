@@ -2,6 +2,9 @@
 package io.nebis.spring.effects;
 
 import io.nebis.spring.json.Supertypes;
+import io.nebis.spring.sql.Doubt;
+import io.nebis.spring.sql.SqlDialect;
+import io.nebis.spring.sql.SqlStatement;
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
 import java.lang.reflect.Modifier;

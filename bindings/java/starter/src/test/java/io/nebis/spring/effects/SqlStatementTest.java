@@ -4,7 +4,12 @@ package io.nebis.spring.effects;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.nebis.spring.effects.SqlStatement.Kind;
+import io.nebis.spring.sql.ChangedRows;
+import io.nebis.spring.sql.Doubt;
+import io.nebis.spring.sql.ReadOnlyFunctions;
+import io.nebis.spring.sql.SqlDialect;
+import io.nebis.spring.sql.SqlStatement;
+import io.nebis.spring.sql.SqlStatement.Kind;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -75,7 +80,7 @@ class SqlStatementTest {
         Random random = new Random(1);
         for (int i = 0; i < 3000; i++) {
             String sql = String.join("", random.ints(random.nextInt(8), 0, parts.size()).mapToObj(parts::get).toList());
-            assertThat(SqlParser.statement(sql, dialect).text()).isEqualTo(sql);
+            assertThat(SqlStatement.of(sql, dialect).text()).isEqualTo(sql);
         }
     }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.nebis.spring.effects;
+package io.nebis.spring.sql;
 
 import java.util.Collections;
 import java.util.Set;
@@ -14,17 +14,17 @@ import org.springframework.util.ConcurrentLruCache;
  * @param atomic an error of the server undoes all of it
  * @param commits the server commits the open transaction when it runs
  */
-record SqlStatement(String text, Kind kind, Reach reach, Set<String> names, Set<Call> calls, Set<String> events,
-        boolean atomic, boolean commits) {
+public record SqlStatement(String text, Kind kind, Reach reach, Set<String> names, Set<Call> calls,
+        Set<String> events, boolean atomic, boolean commits) {
     /** Stands for work that has no text, such as that through an unwrapped connection. */
-    static final SqlStatement UNSEEN = unreadable("", Reach.ROWS);
+    public static final SqlStatement UNSEEN = unreadable("", Reach.ROWS);
 
     private static final int MAX_CACHED = 1024;
     private static final int MAX_CACHED_LENGTH = 4096;
     private static final ConcurrentLruCache<Source, SqlStatement> CACHE =
             new ConcurrentLruCache<>(MAX_CACHED, source -> SqlParser.statement(source.text(), source.dialect()));
 
-    enum Kind {
+    public enum Kind {
         /** It reads or sets only the state of the session. */
         SESSION,
         QUERY,
@@ -36,7 +36,7 @@ record SqlStatement(String text, Kind kind, Reach reach, Set<String> names, Set<
     }
 
     /** What a statement may change, in rising order. */
-    enum Reach {
+    public enum Reach {
         NOTHING,
         /** Rows, within its transaction. */
         ROWS,
@@ -48,11 +48,11 @@ record SqlStatement(String text, Kind kind, Reach reach, Set<String> names, Set<
     }
 
     /** {@code schema} is empty if the call names none. {@code builtIn} also covers keywords before a parenthesis. */
-    record Call(String schema, String name, boolean builtIn) { }
+    public record Call(String schema, String name, boolean builtIn) { }
 
     private record Source(String text, SqlDialect dialect) { }
 
-    static SqlStatement of(String text, SqlDialect dialect) {
+    public static SqlStatement of(String text, SqlDialect dialect) {
         if (text == null) {
             return UNSEEN;
         }
@@ -65,12 +65,12 @@ record SqlStatement(String text, Kind kind, Reach reach, Set<String> names, Set<
     }
 
     /** Returns whether its text leaves room for a write that no count of rows shows. */
-    boolean mayWriteUncounted(ReadOnlyFunctions readOnly) {
+    public boolean mayWriteUncounted(ReadOnlyFunctions readOnly) {
         return reach != Reach.NOTHING || calls.stream().anyMatch(call -> !call.builtIn() && !readOnly.include(call));
     }
 
     /** Returns whether its result has a row for each row that it changes. */
-    boolean returnsChangedRows() {
+    public boolean returnsChangedRows() {
         return kind == Kind.CHANGE && names.contains("returning");
     }
 

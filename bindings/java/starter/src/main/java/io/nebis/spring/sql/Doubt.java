@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.nebis.spring.effects;
+package io.nebis.spring.sql;
 
 import java.util.List;
 
 /** A statement that ran, and of which neither the text nor the count of rows proves a write. */
-final class Doubt {
+public final class Doubt {
     /** The connection that ran the statement. */
-    interface Session {
+    public interface Session {
         SqlDialect dialect();
 
         /** Returns a value that is equal for the connections to one database. */
@@ -21,40 +21,40 @@ final class Doubt {
     /** Null until an {@link Inquiry} has ended. */
     private volatile Boolean remains;
 
-    Doubt(SqlStatement statement, Session session, boolean countedAlone) {
+    public Doubt(SqlStatement statement, Session session, boolean countedAlone) {
         this.statement = statement;
         this.session = session;
         this.countedAlone = countedAlone;
         identity = List.of(statement.text(), statement.reach(), countedAlone, session.database());
     }
 
-    SqlStatement statement() {
+    public SqlStatement statement() {
         return statement;
     }
 
-    Session session() {
+    public Session session() {
         return session;
     }
 
-    void settle(boolean mayHaveWritten) {
+    public void settle(boolean mayHaveWritten) {
         remains = mayHaveWritten;
     }
 
-    boolean isSettled() {
+    public boolean isSettled() {
         return remains != null;
     }
 
     /** Until the server has been asked, the text decides. */
-    boolean remains(ReadOnlyFunctions readOnly) {
+    public boolean remains(ReadOnlyFunctions readOnly) {
         return remains != null ? remains : statement.mayWriteUncounted(readOnly);
     }
 
     /** Returns a value that is equal for doubts which get the same answer. */
-    List<Object> identity() {
+    public List<Object> identity() {
         return identity;
     }
 
-    boolean isAssumedWrite() {
-        return AssumedWrites.include(statement.text(), countedAlone);
+    public boolean isCountedAlone() {
+        return countedAlone;
     }
 }

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.nebis.spring.effects;
+package io.nebis.spring.sql;
 
-import io.nebis.spring.effects.SqlLexer.Token;
-import io.nebis.spring.effects.SqlLexer.Type;
-import io.nebis.spring.effects.SqlStatement.Call;
-import io.nebis.spring.effects.SqlStatement.Kind;
-import io.nebis.spring.effects.SqlStatement.Reach;
+import io.nebis.spring.sql.SqlLexer.Token;
+import io.nebis.spring.sql.SqlLexer.Type;
+import io.nebis.spring.sql.SqlStatement.Call;
+import io.nebis.spring.sql.SqlStatement.Kind;
+import io.nebis.spring.sql.SqlStatement.Reach;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;

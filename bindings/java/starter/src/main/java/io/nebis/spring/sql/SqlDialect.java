@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.nebis.spring.effects;
+package io.nebis.spring.sql;
 
 import java.util.Locale;
 
 /** The kinds of servers whose quoting, comments and catalogs differ. */
-enum SqlDialect {
+public enum SqlDialect {
     POSTGRES,
     /** Also MariaDB and TiDB. */
     MYSQL,
@@ -12,7 +12,7 @@ enum SqlDialect {
     OTHER;
 
     /** Takes the product name that the driver reports, or null. */
-    static SqlDialect of(String product) {
+    public static SqlDialect of(String product) {
         String name = String.valueOf(product).toLowerCase(Locale.ROOT);
         if (name.contains("postgres")) {
             return POSTGRES;

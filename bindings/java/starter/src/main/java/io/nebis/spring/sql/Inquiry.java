@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.nebis.spring.effects;
+package io.nebis.spring.sql;
 
-import io.nebis.spring.effects.SqlStatement.Call;
-import io.nebis.spring.effects.SqlStatement.Reach;
+import io.nebis.spring.sql.SqlStatement.Call;
+import io.nebis.spring.sql.SqlStatement.Reach;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.StandardCharsets;
@@ -26,9 +26,9 @@ import org.apache.commons.logging.LogFactory;
  * Asks one server whether some statements can have written. It follows their names through the catalog, and then asks
  * about the open transaction. It does no I/O: the caller runs each query, and then calls {@link #conclude}.
  */
-final class Inquiry {
-    static final int TIMEOUT_SECONDS = 5;
-    static final int MAX_COLUMNS = 4;
+public final class Inquiry {
+    public static final int TIMEOUT_SECONDS = 5;
+    public static final int MAX_COLUMNS = 4;
 
     private static final Log LOG = LogFactory.getLog(Inquiry.class);
     private static final AtomicLong NEXT_WARNING = new AtomicLong(System.nanoTime());
@@ -54,7 +54,7 @@ final class Inquiry {
     private int queries;
 
     /** With {@code inTransaction}, the queries run in the open transaction that ran the statements. */
-    Inquiry(List<Doubt> doubts, ReadOnlyFunctions readOnly, boolean inTransaction) {
+    public Inquiry(List<Doubt> doubts, ReadOnlyFunctions readOnly, boolean inTransaction) {
         this.doubts = doubts;
         this.readOnly = readOnly;
         dialect = doubts.get(0).session().dialect();
@@ -62,7 +62,7 @@ final class Inquiry {
     }
 
     /** Logs at most once a minute. {@code state} is the SQLSTATE, or null. */
-    static void logFailure(Throwable failure, String state) {
+    public static void logFailure(Throwable failure, String state) {
         long now = System.nanoTime();
         long next = NEXT_WARNING.get();
         if (!TRANSACTION_ABORTED.equals(state) && now - next >= 0
@@ -72,12 +72,12 @@ final class Inquiry {
         }
     }
 
-    boolean needsSavepoint() {
+    public boolean needsSavepoint() {
         return dialect == SqlDialect.POSTGRES;
     }
 
     /** Returns null if the server has nothing more to tell. */
-    String nextQuery() {
+    public String nextQuery() {
         missing.clear();
         missingSource = null;
         List<Reach> reaches = doubts.stream().map(doubt -> reachOf(doubt.statement())).toList();
@@ -98,7 +98,7 @@ final class Inquiry {
     }
 
     /** Takes the result of the last query. Each row has the texts of up to {@link #MAX_COLUMNS} columns. */
-    void accept(List<String[]> rows) {
+    public void accept(List<String[]> rows) {
         if (askingTransaction) {
             transactionWroteNothing = rows.isEmpty();
             return;
@@ -114,7 +114,7 @@ final class Inquiry {
     }
 
     /** Settles each doubt by what is known. Call it also if a query has failed. */
-    void conclude() {
+    public void conclude() {
         for (Doubt doubt : doubts) {
             Reach reach = reachOf(doubt.statement());
             doubt.settle(reach == Reach.ANYTHING || reach == Reach.ROWS && !transactionWroteNothing);

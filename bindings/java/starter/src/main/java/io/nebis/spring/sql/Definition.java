@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.nebis.spring.effects;
+package io.nebis.spring.sql;
 
-import io.nebis.spring.effects.SqlStatement.Reach;
+import io.nebis.spring.sql.SqlStatement.Reach;
 import java.util.regex.Pattern;
 
 /**

@@ -1,22 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.nebis.spring.effects;
+package io.nebis.spring.sql;
 
 /** What the driver has reported about the rows that a statement changed. */
-enum ChangedRows {
+public enum ChangedRows {
     NONE, SOME, UNKNOWN;
 
     /** A negative count, such as {@code SUCCESS_NO_INFO}, says nothing. */
-    static ChangedRows of(long count) {
+    public static ChangedRows of(long count) {
         return count > 0 ? SOME : count == 0 ? NONE : UNKNOWN;
     }
 
     /** Returns the sum of two runs. */
-    ChangedRows plus(ChangedRows other) {
+    public ChangedRows plus(ChangedRows other) {
         return this == SOME || other == NONE ? this : other;
     }
 
     /** Returns what is in doubt after the statement has succeeded, or null if it has certainly written. */
-    SqlStatement doubtAfter(SqlStatement statement) {
+    public SqlStatement doubtAfter(SqlStatement statement) {
         if (statement.kind() != SqlStatement.Kind.CHANGE || this == NONE) {
             return statement.kind() == SqlStatement.Kind.DEFINITION ? null : statement;
         }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.nebis.spring.effects;
+package io.nebis.spring.sql;
 
-import io.nebis.spring.effects.SqlStatement.Call;
+import io.nebis.spring.sql.SqlStatement.Call;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
@@ -12,13 +12,13 @@ import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.core.env.Environment;
 
 /** The functions and procedures that the application declares to write nothing. The names are in lower case. */
-record ReadOnlyFunctions(Set<String> names) {
-    static final String PROPERTY = "nebis.sql.read-only-functions";
+public record ReadOnlyFunctions(Set<String> names) {
+    public static final String PROPERTY = "nebis.sql.read-only-functions";
 
     private static final Pattern NAME = Pattern.compile("([\\p{L}\\p{N}_$]+\\.)?[\\p{L}\\p{N}_$]+");
 
     /** Throws if an entry is not a name. */
-    static ReadOnlyFunctions of(Environment environment) {
+    public static ReadOnlyFunctions of(Environment environment) {
         List<String> names = Binder.get(environment).bind(PROPERTY, Bindable.listOf(String.class)).orElse(List.of());
         for (String name : names) {
             if (!NAME.matcher(name).matches()) {
@@ -29,7 +29,7 @@ record ReadOnlyFunctions(Set<String> names) {
         return new ReadOnlyFunctions(names.stream().map(ReadOnlyFunctions::fold).collect(Collectors.toSet()));
     }
 
-    boolean include(Call call) {
+    public boolean include(Call call) {
         return names.contains(fold(call.name())) || names.contains(fold(call.schema() + "." + call.name()));
     }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.nebis.spring.effects;
+package io.nebis.spring.sql;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
