@@ -119,9 +119,9 @@ final class R2dbcExecution {
         return transaction == null || ending == Writes.NONE ? ending : transaction.ending;
     }
 
-    private static boolean wasRefused(Throwable failure) {
+    private boolean wasRefused(Throwable failure) {
         return failure instanceof R2dbcDataIntegrityViolationException
                 || failure instanceof R2dbcException error
-                && SqlErrors.wasRefused(error.getSqlState(), error.getErrorCode());
+                && SqlErrors.wasRefused(error, error.getSqlState(), error.getErrorCode(), session.dialect());
     }
 }

@@ -135,7 +135,7 @@ final class WatchedConnection implements InvocationHandler, Doubt.Session {
             idle = true;
             return result;
         } catch (SQLException failure) {
-            ending = SqlErrors.wasRefused(failure.getSQLState(), failure.getErrorCode()) ? Writes.NONE : ending;
+            ending = SqlErrors.wasRefused(failure, dialect) ? Writes.NONE : ending;
             throw failure;
         } finally {
             open.end(ending);

@@ -113,7 +113,7 @@ final class WatchedStatement implements InvocationHandler {
         } catch (Throwable failure) {
             // A batch may have applied its earlier statements.
             boolean refused = !isBatch && failure instanceof SQLException error
-                    && SqlErrors.wasRefused(error.getSQLState(), error.getErrorCode());
+                    && SqlErrors.wasRefused(error, watch.dialect());
             parsed.stream().filter(one -> !(refused && one.atomic())).forEach(one -> failed(effects, autoCommit, one));
             throw failure;
         } finally {

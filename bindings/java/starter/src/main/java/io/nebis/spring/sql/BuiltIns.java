@@ -65,8 +65,41 @@ final class BuiltIns {
             """;
     private static final Set<String> NAMES =
             Set.copyOf(List.of((KEYWORDS + TYPES + AGGREGATES + SCALARS + TIMES + SESSION + JSON).split("\\s+")));
+    /** The other functions of MySQL and MariaDB. Some servers lack them, so the catalog is asked first. */
+    private static final Set<String> MYSQL = Set.of("""
+            benchmark bin binlog_gtid_pos charset coercibility collation column_add column_check column_create
+            column_delete column_exists column_get column_json column_list compress concat_operator_oracle crc32c
+            current_role decode_histogram decode_oracle default des_decrypt des_encrypt encrypt export_set extractvalue
+            format_bytes format_pico_time geomcollection geometrycollection get_format gtid_subset gtid_subtract
+            icu_version inet6_aton inet6_ntoa is_ipv4 is_ipv4_compat is_ipv4_mapped is_ipv6 is_uuid json_array_insert
+            json_compact json_depth json_detailed json_equals json_loose json_normalize json_pretty json_schema_valid
+            json_schema_validation_report json_storage_free json_storage_size lengthb linestring load_file lpad_oracle
+            ltrim_oracle make_set master_gtid_wait master_pos_wait mbrcontains mbrcoveredby mbrcovers mbrdisjoint
+            mbrequals mbrintersects mbroverlaps mbrtouches mbrwithin multilinestring multipoint multipolygon name_const
+            natural_sort_key oct old_password ord password period_add period_diff polygon ps_current_thread_id
+            ps_thread_id random_bytes release_all_locks replace_oracle roles_graphml rpad_oracle rtrim_oracle
+            session_user sformat sha source_pos_wait st_area st_asbinary st_asgeojson st_aswkb st_aswkt st_boundary
+            st_buffer st_buffer_strategy st_centroid st_collect st_convexhull st_crosses st_difference st_dimension
+            st_disjoint st_endpoint st_envelope st_equals st_exteriorring st_frechetdistance st_geohash
+            st_geomcollfromtext st_geomcollfromwkb st_geometryfromtext st_geometryfromwkb st_geometryn st_geometrytype
+            st_geomfromgeojson st_geomfromwkb st_hausdorffdistance st_interiorringn st_intersection st_intersects
+            st_isclosed st_isempty st_isring st_issimple st_isvalid st_latfromgeohash st_latitude st_length
+            st_linefromtext st_linefromwkb st_lineinterpolatepoint st_lineinterpolatepoints st_linestringfromtext
+            st_longfromgeohash st_longitude st_makeenvelope st_mlinefromtext st_mlinefromwkb st_mpointfromtext
+            st_mpointfromwkb st_mpolyfromtext st_mpolyfromwkb st_numgeometries st_numinteriorrings st_numpoints
+            st_overlaps st_pointatdistance st_pointfromgeohash st_pointfromtext st_pointfromwkb st_pointn
+            st_pointonsurface st_polyfromtext st_polyfromwkb st_polygonfromtext st_relate st_simplify st_srid
+            st_startpoint st_swapxy st_symdifference st_touches st_transform st_union st_validate statement_digest
+            statement_digest_text substr_oracle system_user to_seconds trim_oracle uncompress uncompressed_length
+            updatexml validate_password_strength wait_for_executed_gtid_set weight_string wsrep_last_seen_gtid
+            wsrep_last_written_gtid wsrep_sync_wait_upto_gtid
+            """.split("\\s+"));
 
     private BuiltIns() { }
+
+    static boolean isOfMysql(SqlStatement.Call call) {
+        return call.schema().isEmpty() && MYSQL.contains(call.name());
+    }
 
     /** Takes a name in lower case. */
     static boolean contains(String name) {

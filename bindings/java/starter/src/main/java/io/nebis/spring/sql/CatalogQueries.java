@@ -14,18 +14,20 @@ import java.util.stream.Stream;
  */
 final class CatalogQueries {
     /**
-     * Has a row if PostgreSQL's open transaction may have written. A transaction id alone does not show that, because
+     * Is 'true' if PostgreSQL's open transaction may have written. A transaction id alone does not show that, because
      * row locks and sequences also take one. The counters alone do not either: they include earlier transactions.
+     * Druid's wall allows functions such as pg_backend_pid and current_setting only in the select list.
      */
     static final String TRANSACTION_WROTE = """
-            SELECT 'wrote', '', '' FROM pg_catalog.pg_locks l LEFT JOIN pg_catalog.pg_class c ON c.oid = l.relation
-            WHERE l.pid = pg_backend_pid() AND l.locktype IN ('relation', 'object')
+            SELECT CAST(bool_or(l.pid = pg_backend_pid()) AS text)
+            FROM pg_catalog.pg_locks l LEFT JOIN pg_catalog.pg_class c ON c.oid = l.relation
+            WHERE l.locktype IN ('relation', 'object')
               AND l.mode NOT IN ('AccessShareLock', 'RowShareLock', 'SIReadLock')
               AND (c.relkind = 'f' OR txid_current_if_assigned() IS NOT NULL
                 AND (l.mode <> 'RowExclusiveLock' OR c.oid IS NULL OR c.relkind IN ('r', 'm')
-                  AND (current_setting('track_counts') = 'off' OR pg_stat_get_xact_tuples_inserted(c.oid)
-                    + pg_stat_get_xact_tuples_updated(c.oid) + pg_stat_get_xact_tuples_deleted(c.oid) > 0)))
-            LIMIT 1""";
+                  AND ((SELECT setting FROM pg_catalog.pg_settings WHERE name = 'track_counts') = 'off'
+                    OR pg_stat_get_xact_tuples_inserted(c.oid)
+                    + pg_stat_get_xact_tuples_updated(c.oid) + pg_stat_get_xact_tuples_deleted(c.oid) > 0)))""";
 
     /**
      * A STABLE function can call one that writes, so bodies are read whatever they declare. An AFTER trigger for each

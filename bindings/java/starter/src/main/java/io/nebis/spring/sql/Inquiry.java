@@ -100,7 +100,7 @@ public final class Inquiry {
     /** Takes the result of the last query. Each row has the texts of up to {@link #MAX_COLUMNS} columns. */
     public void accept(List<String[]> rows) {
         if (askingTransaction) {
-            transactionWroteNothing = rows.isEmpty();
+            transactionWroteNothing = !"true".equals(rows.get(0)[0]);
             return;
         }
         if (askingSource) {
@@ -164,7 +164,9 @@ public final class Inquiry {
         run.addAll(routines);
         if (routines.isEmpty()) {
             // PostgreSQL lists every function for every user, so the name is syntax or a built-in that cannot write.
-            boolean ruledOut = dialect == SqlDialect.POSTGRES && catalog.containsKey(key(call.name()));
+            // MySQL hides the routines that the user may not call, and those of plug-ins.
+            boolean ruledOut = catalog.containsKey(key(call.name()))
+                    && (dialect == SqlDialect.POSTGRES || BuiltIns.isOfMysql(call));
             return call.builtIn() || ruledOut ? Reach.NOTHING : Reach.ANYTHING;
         }
         boolean isReadable = routines.stream().allMatch(one -> one.body() != null);
