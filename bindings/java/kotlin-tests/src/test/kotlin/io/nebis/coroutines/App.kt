@@ -57,7 +57,7 @@ object App {
 
     val webFlux: ConfigurableApplicationContext by lazy {
         builder(Netty::class.java, Payments::class.java, Shop::class.java, Checkout::class.java, Bank::class.java,
-            Personal::class.java, PersonalShop::class.java)
+            Personal::class.java, PersonalShop::class.java, Results::class.java)
             .web(WebApplicationType.REACTIVE).run().also {
                 it.getBean(DatabaseClient::class.java).sql("create table suspended (id text)").then().block()
             }

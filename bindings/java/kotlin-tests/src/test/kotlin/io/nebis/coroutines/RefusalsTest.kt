@@ -47,6 +47,12 @@ class RefusalsTest {
         suspend fun charge(id: String) = id
     }
 
+    @Service
+    class ReturnsResult {
+        @Idempotent(effects = "external", keyExpression = "#id", settings = ["defaults=0.6"])
+        suspend fun pay(id: String): Result<String> = Result.success(id)
+    }
+
     private fun assertRefused(bean: Class<*>, reason: String, web: WebApplicationType = WebApplicationType.NONE) {
         assertThatThrownBy { App.builder(bean).web(web).properties("logging.level.root=off").run().close() }
             .hasStackTraceContaining(reason)
@@ -61,6 +67,9 @@ class RefusalsTest {
     @Test
     fun anMvcServiceCannotSeeItsCaller() =
         assertRefused(Personal::class.java, "annotate the controller instead", WebApplicationType.SERVLET)
+
+    @Test
+    fun aResultDoesNotSurviveTheProxy() = assertRefused(ReturnsResult::class.java, "use runCatching in the caller")
 
     @Test
     fun aFlowIsNotFollowed() = assertRefused(Streams::class.java, "goes on after it returns (Flow)")

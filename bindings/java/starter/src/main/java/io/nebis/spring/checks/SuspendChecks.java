@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.checks;
 
+import io.nebis.jni.Behaviour;
 import io.nebis.spring.IdempotentContext;
 import io.nebis.spring.method.IdempotentMethod;
 import io.nebis.spring.method.MethodKind;
@@ -68,6 +69,20 @@ public final class SuspendChecks {
                     + "caller; annotate the controller instead, or put the user into the key and set scope = "
                     + "\"public\"");
         }
+    }
+
+    /** Spring's proxy boxes a Result once too often if it is ready before the caller suspends, as a replay can be. */
+    public static void checkResultType(IdempotentMethod method) {
+        if (!SuspendFunctions.isSuspend(method.method())
+                || !SuspendFunctions.resultType(method.method()).getTypeName().startsWith("kotlin.Result<")) {
+            return;
+        }
+        String problem = "Spring's proxy can turn the failed Result of a suspend function into a success; return the "
+                + "value itself, and use runCatching in the caller";
+        if (method.has(Behaviour.FREES_FAILURES_WITHOUT_EFFECT)) {
+            throw new IllegalArgumentException(problem);
+        }
+        LogFactory.getLog(SuspendChecks.class).warn("Operation '" + method.name() + "': " + problem);
     }
 
     /** Reads the function, or one of the classes into which Kotlin has compiled its lambdas. */

@@ -111,6 +111,7 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
             throw new IllegalArgumentException("the mode is atomic, but the method has no transaction on the database "
                     + "of the records; add @Transactional, or use the mode execute");
         }
+        SuspendChecks.checkResultType(this);
         SuspendChecks.checkCallerIsVisible(this, shared.beans());
         requests.registered(operation);
         plan.registered(operation);

@@ -8,6 +8,7 @@ import io.nebis.spring.effects.DeclaredEffects;
 import io.nebis.spring.key.ExpressionContext;
 import io.nebis.spring.key.Parameters;
 import io.nebis.spring.listener.ListenerResults;
+import io.nebis.spring.method.KotlinResults;
 import io.nebis.spring.method.MethodKind;
 import io.nebis.spring.method.ValueCodec;
 import io.nebis.spring.rules.Facts.Exit;
@@ -153,6 +154,7 @@ final class SuccessRule {
 
     private static boolean isFailureForEveryone(Object value, Invocation invocation) {
         return statusBeforeRendering(value, invocation) >= 400 || ListenerResults.asksForRedelivery(value)
+                || KotlinResults.failureOf(value) != null
                 || Arrays.stream(invocation.arguments())
                         .anyMatch(one -> one instanceof Errors form && form.hasErrors());
     }

@@ -44,6 +44,7 @@ public final class ValueCodec {
     private final ValueJson.Codec json;
     private final ClassLoader loader;
     private final FieldJson.Codec fields;
+    private final ExceptionCodec exceptions;
     private final boolean writesOldFormat;
     private final long maxFieldBytes;
 
@@ -67,6 +68,7 @@ public final class ValueCodec {
         bodyClass = raw(body);
         json = valueJson.codec(isVoid() ? Object.class : body, targetClass);
         loader = targetClass.getClassLoader();
+        exceptions = new ExceptionCodec(valueJson, loader);
         valueJson.fields().addApplicationPackage(targetClass.getPackageName());
         fields = valueJson.fields().codec(isVoid() ? Object.class : body, targetClass, loader);
     }
@@ -91,6 +93,9 @@ public final class ValueCodec {
     }
 
     public Response encode(Object value) throws IOException {
+        if (KotlinResults.failureOf(value) != null) {
+            return KotlinResults.encode(value, exceptions);
+        }
         HttpValues.Entity entity = HttpValues.split(value);
         Object body = entity == null ? value : entity.body();
         List<Header> headers = entity == null ? new ArrayList<>(0) : entity.headers();
@@ -107,6 +112,9 @@ public final class ValueCodec {
 
     /** Returns whether a duplicate would get the same data. Throws if it could not read the stored value at all. */
     public boolean replaysEqually(Object value, Response stored) throws IOException {
+        if (KotlinResults.isStoredFailure(stored)) {
+            return true;
+        }
         HttpValues.Entity entity = HttpValues.split(value);
         Object body = entity == null ? value : entity.body();
         Object replayed = decodeBody(stored);
@@ -134,6 +142,9 @@ public final class ValueCodec {
     public Object decode(Response stored) throws IOException {
         if (isVoid()) {
             return null;
+        }
+        if (KotlinResults.isStoredFailure(stored)) {
+            return KotlinResults.decode(stored, exceptions, loader);
         }
         Object body = decodeBody(stored);
         if (body == null && valueClass.isPrimitive()) {
