@@ -55,3 +55,8 @@ INSERT INTO numbered VALUES (1, 1);;
 CREATE TABLE guarded AS SELECT 1 AS id;;
 ALTER TABLE guarded ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;;
 CREATE POLICY logged ON guarded USING (pay(id) > 0);;
+CREATE FUNCTION fail(code text) RETURNS int LANGUAGE plpgsql AS $$
+BEGIN
+    PERFORM pay(1);
+    RAISE EXCEPTION 'too low' USING ERRCODE = code;
+END $$;;

@@ -2,12 +2,19 @@
 package io.nebis.writes;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
+import java.sql.CallableStatement;
+import java.sql.SQLException;
+import java.sql.Types;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What MariaDB and MySQL have in common. */
 abstract class InnodbWriteCases extends JudgedCases {
@@ -19,7 +26,8 @@ abstract class InnodbWriteCases extends JudgedCases {
     List<String> ownStatements() {
         return List.of("insert ignore into inbox values (1)", "insert ignore into account (id) values (1)",
                 "set @paid = pay(1)", "set @cents = balance(1)", "do pay(1)", "select 1 --pay(1)",
-                "select /*! pay(1), */ 1", "select get_lock('a', 0), release_lock('a')");
+                "select /*! pay(1), */ 1", "select get_lock('a', 0), release_lock('a')",
+                "select inet6_aton('::1'), bin(2), to_seconds(now()), st_srid(point(1, 1))", "select oct(pay(1))");
     }
 
     @Override
@@ -44,6 +52,125 @@ abstract class InnodbWriteCases extends JudgedCases {
                 sql("insert into ledger values (1)", "create table scratch (id int)")))
                 .isEqualTo(Retry.REPLAYED);
         assertThat(ledgerRows()).isEqualTo(before + 1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"call commits()", "call writes.delegates()", "call commits_by_ddl",
+        "call commits_and_fails()", "/*! call commits() */"})
+    void aRollbackDoesNotUndoWhatAProcedureHasCommitted(String call) {
+        Method joined = key -> newTransaction.execute(status -> {
+            String outcome = outcome(requests::atomic, key);
+            status.setRollbackOnly();
+            return outcome;
+        });
+        withAndWithoutSources(() -> assertThat(List.of(requests::atomic, requests::recordedAfterCommit, joined,
+                requests::claimedInside)).extracting(method -> {
+                    int before = ledgerRows();
+                    Retry retry = afterException(method, () -> catchThrowable(sql(call)::run));
+                    assertThat(ledgerRows()).isEqualTo(before + 1);
+                    return retry;
+                }).containsOnly(Retry.UNKNOWN));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"commits(), 2", "rolls_back_its_own(), 1", "could_commit(@amount), 3"})
+    void aProcedureThatKeepsItsCallersWritesSucceeds(String call, int rows) {
+        withAndWithoutSources(() -> transactionalMethods().forEach(method -> {
+            int before = ledgerRows();
+            String key = succeedAfter("insert into ledger values (1)", "call " + call);
+            assertThat(List.of(outcome(method, key), outcome(method, key))).containsOnly("paid");
+            assertThat(ledgerRows()).isEqualTo(before + rows);
+        }));
+    }
+
+    @Test
+    void aProcedureThatHasNotCommittedIsRolledBack() {
+        withAndWithoutSources(() -> transactionalMethods().forEach(method -> assertThat(afterException(method,
+                sql("call transfer(1)", "call could_commit(@amount)", "call rolls_back()"))).isEqualTo(Retry.RUNS)));
+    }
+
+    @Test
+    void noSuccessIsStoredAfterAProcedureHasRolledItBack() {
+        withAndWithoutSources(() -> transactionalMethods().forEach(this::assertRollbackIsNoticed));
+    }
+
+    @Test
+    void aUserWhoMayOnlyCallProceduresLearnsWhatTheyDid() {
+        Method method = requests::recordedAfterCommit;
+        RecordingPool.withLogin("caller", "caller-secret", () -> {
+            assertThat(afterException(method, sql("call commits()"))).isEqualTo(Retry.UNKNOWN);
+            assertThat(afterException(method, sql("call transfer(1)"))).isEqualTo(Retry.RUNS);
+            assertRollbackIsNoticed(method);
+        });
+    }
+
+    @Test
+    void druidsWallAllowsTheQuestions() throws SQLException {
+        Method method = requests::recordedAfterCommit;
+        ((RecordingPool) jdbc.getDataSource()).behindWall(() -> {
+            assertRollbackIsNoticed(method);
+            assertThat(afterException(method, sql("call could_commit(@amount)"))).isEqualTo(Retry.RUNS);
+            assertThat(afterRefusal(method, sql("select balance(1)"))).isEqualTo(Retry.RUNS);
+        });
+    }
+
+    @Test
+    void theQuestionsLeaveTheResultsOfAProcedureAndTheSnapshotAlone() {
+        assertThat(afterException(requests::recordedAfterCommit, () -> {
+            assertThat(jdbc.execute("{call could_commit(?)}", (CallableStatement call) -> {
+                call.setInt(1, 1);
+                call.registerOutParameter(1, Types.INTEGER);
+                call.execute();
+                return call.getInt(1);
+            }).intValue()).isEqualTo(7);
+        })).isEqualTo(Retry.RUNS);
+        assertThat(afterException(requests::recordedAfterCommit, () -> {
+            jdbc.execute("call could_commit(@amount)");
+            assertThat(jdbc.queryForObject("select row_count()", int.class)).isEqualTo(2);
+            jdbc.execute("select 1");
+            judge.update("update account set name = 'Cy' where id = 2");
+            assertThat(jdbc.queryForObject("select name from account where id = 2", String.class)).isEqualTo("Cy");
+        })).isEqualTo(Retry.RUNS);
+    }
+
+    @Test
+    void aSignalWithAnyStateUndoesItsStatement() {
+        assertThat(afterException(requests::plain, () -> assertThatThrownBy(sql("select own_state()")::run)))
+                .isEqualTo(Retry.RUNS);
+    }
+
+    @Test
+    void aRowThatTheDriverCountsIsAWriteEvenIfItIsUnchanged() {
+        assertThat(List.of("insert into account (id) values (1) on duplicate key update id = id",
+                "update account set cents = cents where id = 1"))
+                .extracting(sql -> afterRefusal(requests::plain, sql(sql))).containsOnly(Retry.REPLAYED);
+    }
+
+    private void assertRollbackIsNoticed(Method method) {
+        int before = ledgerRows();
+        String key = succeedAfter("insert into ledger values (1)", "call rolls_back()", "select pay(1)");
+        assertThatThrownBy(() -> method.call(key)).hasStackTraceContaining("was rolled back");
+        assertThat(ledgerRows()).isEqualTo(before);
+        Requests.work = () -> "ran";
+        assertThat(outcome(method, key)).isEqualTo("ran");
+    }
+
+    /** Returns a new key. */
+    private String succeedAfter(String... statements) {
+        Requests.work = () -> {
+            sql(statements).run();
+            return "paid";
+        };
+        return UUID.randomUUID().toString();
+    }
+
+    private List<Method> transactionalMethods() {
+        return List.of(requests::atomic, requests::recordedAfterCommit, requests::claimedInside);
+    }
+
+    private static void withAndWithoutSources(Runnable check) {
+        check.run();
+        RecordingPool.withRewrite(sql -> sql.replace("SHOW CREATE", "SHOW NOTHING"), check);
     }
 
     /** MySQL's catalog shows these without their escapes, and cuts a definition off at a zero byte. */

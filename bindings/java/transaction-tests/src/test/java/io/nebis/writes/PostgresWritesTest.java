@@ -2,9 +2,13 @@
 package io.nebis.writes;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.sql.SQLException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class PostgresWritesTest extends JudgedCases {
     PostgresWritesTest() {
@@ -41,6 +45,28 @@ class PostgresWritesTest extends JudgedCases {
                     .isEqualTo(Retry.RUNS);
             assertThat(afterRefusal(method, sql("select pay(0)", "select dynamic(0)"))).isEqualTo(Retry.RUNS);
         }
+    }
+
+    @Test
+    void druidsWallAllowsTheQuestions() throws SQLException {
+        ((RecordingPool) jdbc.getDataSource()).behindWall(() -> {
+            assertThat(afterRefusal(requests::recordedAfterCommit, sql("select pay(0)"))).isEqualTo(Retry.RUNS);
+            assertThat(afterRefusal(requests::recordedAfterCommit, sql("select pay(1)"))).isEqualTo(Retry.REPLAYED);
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"U0001, RUNS", "P0002, RUNS", "P0003, RUNS", "02000, RUNS", "55000, RUNS", "40003, UNKNOWN"})
+    void theServerUndoesAStatementWhateverCodeItsFunctionRaises(String code, Retry expected) {
+        assertThat(afterException(requests::plain, () -> assertThatThrownBy(sql("select fail('" + code + "')")::run)
+                .hasMessageContaining("too low"))).isEqualTo(expected);
+    }
+
+    @Test
+    void anErrorOfTheDriverUndoesNothing() {
+        assertThat(afterException(requests::plain, () ->
+                assertThatThrownBy(() -> jdbc.queryForList("insert into ledger values (1)")).rootCause()
+                        .hasFieldOrPropertyWithValue("SQLState", "02000"))).isEqualTo(Retry.UNKNOWN);
     }
 
     @Test

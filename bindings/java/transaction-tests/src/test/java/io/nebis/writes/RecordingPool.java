@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.writes;
 
+import com.alibaba.druid.pool.DruidDataSource;
 import com.zaxxer.hikari.HikariDataSource;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -19,6 +20,7 @@ public class RecordingPool extends HikariDataSource {
     private static final ThreadLocal<List<String>> SENT = new ThreadLocal<>();
     private static final ThreadLocal<UnaryOperator<String>> REWRITE = ThreadLocal.withInitial(UnaryOperator::identity);
     private static final ThreadLocal<List<String>> LOGIN = new ThreadLocal<>();
+    private static final ThreadLocal<DruidDataSource> WALLED = new ThreadLocal<>();
 
     /** Returns each connection that the work takes, each statement, and each command for a transaction. */
     static List<String> record(Runnable work) {
@@ -57,8 +59,25 @@ public class RecordingPool extends HikariDataSource {
         }
     }
 
+    /** Gives the work the connections of a Druid pool with its SQL firewall. */
+    void behindWall(Runnable work) throws SQLException {
+        try (DruidDataSource druid = new DruidDataSource()) {
+            druid.setUrl(getJdbcUrl());
+            druid.setUsername(getUsername());
+            druid.setPassword(getPassword());
+            druid.setFilters("wall");
+            WALLED.set(druid);
+            work.run();
+        } finally {
+            WALLED.remove();
+        }
+    }
+
     @Override
     public Connection getConnection() throws SQLException {
+        if (WALLED.get() != null) {
+            return WALLED.get().getConnection();
+        }
         List<String> login = LOGIN.get();
         if (login != null) {
             return DriverManager.getConnection(getJdbcUrl().split("\\?")[0], login.get(0), login.get(1));

@@ -33,6 +33,12 @@ public class Requests {
         return work.call();
     }
 
+    @Idempotent(effects = "database", keyExpression = "#key", failureExpression = REFUSED, settings = "claim=inside")
+    @Transactional
+    public String claimedInside(String key) throws Exception {
+        return work.call();
+    }
+
     @Idempotent(keyExpression = "#key", settings = "defaults=0.3")
     public String undeclared(String key) throws Exception {
         return work.call();

@@ -46,6 +46,14 @@ final class CommitGuard {
         certain |= rollsBack;
     }
 
+    /** A procedure has rolled back a guarded write. */
+    void discarded() {
+        if (!certain) {
+            suspect = new SQLException("A stored procedure has rolled back its caller's transaction");
+        }
+        certain = true;
+    }
+
     /** Returns why the transaction must not commit, or null. It asks the server only after an error. */
     SQLException objection(Connection connection, SqlDialect dialect) {
         if (suspect == null || !certain && hasSurvived(connection, dialect)) {

@@ -249,6 +249,8 @@ public final class Effects implements WriteWatch {
 
     /** The caller's transaction is marked for a rollback, which comes only after the attempt has ended. */
     public synchronized void openWritesRollBack() {
+        remainingDoubts().filter(Doubts.Entry::isOpen).map(entry -> (WatchedConnection) entry.doubt().session())
+                .forEach(WatchedConnection::settleProcedure);
         openWritesRollBack = true;
     }
 

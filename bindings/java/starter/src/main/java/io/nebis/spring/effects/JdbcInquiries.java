@@ -39,6 +39,20 @@ final class JdbcInquiries {
         }
     }
 
+    /** Runs a query of Nebis itself, also within another. One that fails has no rows. */
+    static List<String[]> rowsOrNone(Connection connection, String query) {
+        Boolean before = ASKING.get();
+        ASKING.set(true);
+        try (Statement statement = connection.createStatement()) {
+            return rowsOf(statement, query);
+        } catch (SQLException | RuntimeException failure) {
+            LOG.debug("The database did not answer " + query, failure);
+            return List.of();
+        } finally {
+            ASKING.set(before);
+        }
+    }
+
     /** Settles the doubts. It throws nothing, and leaves an open transaction as it was. */
     static void ask(List<Doubts.Group> groups, DoubtResolver resolver) {
         for (Doubts.Group group : groups) {

@@ -15,7 +15,10 @@ import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
 import java.sql.Savepoint;
 import java.sql.Statement;
+import java.util.List;
 import java.util.Objects;
+import java.util.Set;
+import java.util.regex.Pattern;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.aop.framework.ProxyFactory;
@@ -35,6 +38,11 @@ final class WatchedConnection implements InvocationHandler, Doubt.Session {
         }
     };
 
+    private static final Pattern READS_LAST_RESULT = Pattern.compile("(?i)(row_count|found_rows)\\s*\\("
+            + "|^\\s*(show\\s+(warnings|errors)|get\\s+diagnostics)|@@(warning|error)_count");
+    private static final Set<String> ENDS_CALL =
+            Set.of("commit", "rollback", "setAutoCommit", "setSavepoint", "releaseSavepoint", "close");
+
     private final Connection target;
     /** The undeclared attempt that opened the connection, and is told of its writes on any thread; or null. */
     private final Effects opener;
@@ -50,6 +58,9 @@ final class WatchedConnection implements InvocationHandler, Doubt.Session {
     private boolean idle;
     /** The application has an object through which it can begin a transaction unseen. */
     private boolean unwrapped;
+    /** The last statement, if it may have ended the transaction and the server has not been asked yet. */
+    private ProcedureCall procedure;
+    private boolean procedureFollowsWrite;
 
     private WatchedConnection(Connection target, Effects opener) {
         this.target = target;
@@ -88,6 +99,9 @@ final class WatchedConnection implements InvocationHandler, Doubt.Session {
     @Override
     public Object invoke(Object proxy, Method method, Object[] arguments) throws Throwable {
         String name = method.getName();
+        if (procedure != null && ENDS_CALL.contains(name)) {
+            settleProcedure();
+        }
         if ("commit".equals(name) || "setAutoCommit".equals(name) && (Boolean) arguments[0]) {
             return commit(method, arguments);
         }
@@ -219,6 +233,44 @@ final class WatchedConnection implements InvocationHandler, Doubt.Session {
     /** If it throws, the statement must not run. */
     void beforeStatement(Effects effects, SqlStatement sql, boolean autoCommit) throws SQLException {
         marks.beforeStatement(effects, sql, autoCommit);
+    }
+
+    /** Prepares for statements that may end the open transaction unseen. If it throws, they must not run. */
+    void watchProcedures(Effects effects, List<SqlStatement> statements) {
+        List<SqlStatement> calls = dialect() != SqlDialect.MYSQL ? List.of() : statements.stream()
+                .filter(one -> !one.atomic() && one.mayWriteUncounted(effects.readOnlyFunctions())).toList();
+        if (calls.isEmpty()) {
+            return;
+        }
+        settleProcedure();
+        procedureFollowsWrite = open.hasGuardedWrite();
+        procedure = ProcedureCall.begin(target, calls, procedureFollowsWrite);
+        if (procedure != null && procedure.mayCommit()) {
+            // After the call, it would be too late for a crash.
+            calls.forEach(one -> report(effects, false, Writes.IN_DOUBT, new Doubt(one, this, false)));
+            announceCommit();
+        }
+    }
+
+    /** The questions wait until the application has read all that the procedure has left in the session. */
+    void settleProcedureBefore(List<String> texts) {
+        if (procedure != null && texts.stream().filter(Objects::nonNull).noneMatch(READS_LAST_RESULT.asPredicate())) {
+            settleProcedure();
+        }
+    }
+
+    void settleProcedure() {
+        if (procedure == null) {
+            return;
+        }
+        ProcedureCall.Outcome outcome = procedure.end();
+        procedure = null;
+        if (outcome.discarded() && procedureFollowsWrite) {
+            guard.discarded();
+        }
+        if (outcome.durable() != Writes.NONE) {
+            open.end(outcome.durable());
+        }
     }
 
     /** Notes a statement. {@code doubt} is null if it has certainly written, or would have if its reply had come. */

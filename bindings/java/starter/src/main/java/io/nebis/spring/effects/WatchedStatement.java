@@ -83,6 +83,7 @@ final class WatchedStatement implements InvocationHandler {
             texts.add(sqlOf(arguments, prepared));
         }
         watch.used();
+        watch.settleProcedureBefore(texts);
         Effects effects = watch.watcher();
         if (effects == null) {
             return send(method, arguments);
@@ -98,6 +99,8 @@ final class WatchedStatement implements InvocationHandler {
         boolean commits = parsed.stream().anyMatch(SqlStatement::commits);
         if (commits) {
             watch.announceCommit();
+        } else if (!autoCommit) {
+            watch.watchProcedures(effects, parsed);
         }
         Writes ending = Writes.IN_DOUBT;
         try {

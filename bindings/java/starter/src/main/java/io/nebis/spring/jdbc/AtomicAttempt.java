@@ -173,12 +173,14 @@ final class AtomicAttempt {
 
     /** A retry after a rollback or a crash must not repeat what another transaction of the method has committed. */
     private Object proceed(MethodInvocation invocation) throws Throwable {
-        if (!declared || claim != null || !execution.method().has(Behaviour.HOLDS_EFFECTS_OUTSIDE_TRANSACTION)) {
+        if (!declared || !execution.method().has(Behaviour.HOLDS_EFFECTS_OUTSIDE_TRANSACTION)) {
             return invocation.proceed();
         }
         Effects effects = execution.effects().orElseThrow();
         effects.onCommit(() -> {
-            if (!committedElsewhere && !"retry".equals(execution.method().requestedSetting("on-unknown"))) {
+            if (claim != null) {
+                claim.mayCommitEarly();
+            } else if (!committedElsewhere && !"retry".equals(execution.method().requestedSetting("on-unknown"))) {
                 execution.call().leaveTransaction();
                 committedElsewhere = true;
             }

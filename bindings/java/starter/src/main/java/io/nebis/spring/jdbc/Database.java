@@ -221,6 +221,21 @@ final class Database implements WriteMark.RecordDatabase {
         }
     }
 
+    /** Rolls the current transaction back, and commits only the statement. */
+    boolean finishAfterRollback(Statement statement) {
+        Connection connection = DataSourceUtils.getConnection(dataSource);
+        try {
+            connection.rollback();
+            boolean changed = finish(statement);
+            connection.commit();
+            return changed;
+        } catch (SQLException failure) {
+            throw new UncategorizedSQLException("Releasing the idempotency record", null, failure);
+        } finally {
+            DataSourceUtils.releaseConnection(connection, dataSource);
+        }
+    }
+
     /** The session may have another schema, role or isolation level, so an error must leave its transaction usable. */
     @Override
     public boolean mark(NativeCall call, Connection connection, int isolation) throws SQLException {
@@ -278,7 +293,7 @@ final class Database implements WriteMark.RecordDatabase {
         return product.equals("PostgreSQL");
     }
 
-    private boolean isMysql() {
+    boolean isMysql() {
         return product.equals("MySQL") || product.equals("MariaDB");
     }
 }

@@ -28,6 +28,7 @@ final class InsideClaim {
     private boolean restarts;
     /** Set if the claim is in a caller's transaction, which holds its lock after the method has ended. */
     private TransactionWatch callersTransaction;
+    private boolean mayBeCommitted;
 
     /** Leaves the method's advice. The caller gets the engine's answer instead. */
     private static final class NotClaimed extends RuntimeException {
@@ -89,15 +90,22 @@ final class InsideClaim {
         }
     }
 
+    /** On MySQL, a procedure or DDL can commit the claim while the method runs. */
+    void mayCommitEarly() {
+        mayBeCommitted = database.isMysql();
+    }
+
     /** Lets the key run again although the transaction may commit. */
     void release(TransactionStatus status) {
-        if (status.isRollbackOnly()) {
+        // A claim that outlasts the rollback would keep the engine from storing the failure, and then expire.
+        boolean rollsBack = status.isRollbackOnly();
+        if (rollsBack && !(mayBeCommitted && status.isNewTransaction())) {
             return;
         }
         try {
             Statement statement = execution.call().releaseClaim();
             if (statement != null) {
-                unwatched(() -> database.finish(statement));
+                unwatched(() -> rollsBack ? database.finishAfterRollback(statement) : database.finish(statement));
             }
         } catch (RuntimeException failure) {
             // The caller gets the method's own result, which already says that the request failed.
