@@ -534,7 +534,7 @@ nebis_status nebis_note_request(nebis_operation* operation, const nebis_request*
 nebis_status nebis_clear_records(nebis_operation* operation);
 /// For tests, since version 5: a retry finds the call as if its process had been killed and its lease had expired. No
 /// result is written. Roll the call's transaction back first, and free the call only after the retry. The engine also
-/// stops sparing expired leases in that table after its start-up. It blocks.
+/// stops sparing expired leases in that table after a start-up or an outage. It blocks.
 nebis_status nebis_simulate_crash(nebis_call* call);
 
 /// Replaces the login with which a section, such as "datasources.primary" or "lock", opens new connections. Its driver

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.effects;
 
+import io.nebis.spring.sql.SqlDialect;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -43,6 +44,14 @@ final class CommitGuard {
             suspect = error;
         }
         certain |= rollsBack;
+    }
+
+    /** A procedure has rolled back a guarded write. */
+    void discarded() {
+        if (!certain) {
+            suspect = new SQLException("A stored procedure has rolled back its caller's transaction");
+        }
+        certain = true;
     }
 
     /** Returns why the transaction must not commit, or null. It asks the server only after an error. */

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.effects;
 
+import io.nebis.spring.sql.Doubt;
+import io.nebis.spring.sql.ReadOnlyFunctions;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
@@ -247,6 +249,8 @@ public final class Effects implements WriteWatch {
 
     /** The caller's transaction is marked for a rollback, which comes only after the attempt has ended. */
     public synchronized void openWritesRollBack() {
+        remainingDoubts().filter(Doubts.Entry::isOpen).map(entry -> (WatchedConnection) entry.doubt().session())
+                .forEach(WatchedConnection::settleProcedure);
         openWritesRollBack = true;
     }
 

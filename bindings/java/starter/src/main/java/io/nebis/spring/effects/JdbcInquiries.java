@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.effects;
 
+import io.nebis.spring.sql.Inquiry;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -35,6 +36,20 @@ final class JdbcInquiries {
             return statement.run();
         } finally {
             ASKING.remove();
+        }
+    }
+
+    /** Runs a query of Nebis itself, also within another. One that fails has no rows. */
+    static List<String[]> rowsOrNone(Connection connection, String query) {
+        Boolean before = ASKING.get();
+        ASKING.set(true);
+        try (Statement statement = connection.createStatement()) {
+            return rowsOf(statement, query);
+        } catch (SQLException | RuntimeException failure) {
+            LOG.debug("The database did not answer " + query, failure);
+            return List.of();
+        } finally {
+            ASKING.set(before);
         }
     }
 

@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.effects;
 
-import io.nebis.spring.effects.SqlStatement.Kind;
+import io.nebis.spring.sql.ChangedRows;
+import io.nebis.spring.sql.Doubt;
+import io.nebis.spring.sql.SqlErrors;
+import io.nebis.spring.sql.SqlStatement;
+import io.nebis.spring.sql.SqlStatement.Kind;
 import io.r2dbc.spi.R2dbcDataIntegrityViolationException;
 import io.r2dbc.spi.R2dbcException;
 import java.util.List;
@@ -115,9 +119,9 @@ final class R2dbcExecution {
         return transaction == null || ending == Writes.NONE ? ending : transaction.ending;
     }
 
-    private static boolean wasRefused(Throwable failure) {
+    private boolean wasRefused(Throwable failure) {
         return failure instanceof R2dbcDataIntegrityViolationException
                 || failure instanceof R2dbcException error
-                && SqlErrors.wasRefused(error.getSqlState(), error.getErrorCode());
+                && SqlErrors.wasRefused(error, error.getSqlState(), error.getErrorCode(), session.dialect());
     }
 }

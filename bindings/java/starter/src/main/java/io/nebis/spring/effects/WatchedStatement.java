@@ -1,7 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.effects;
 
-import io.nebis.spring.effects.SqlStatement.Kind;
+import io.nebis.spring.sql.ChangedRows;
+import io.nebis.spring.sql.Doubt;
+import io.nebis.spring.sql.SqlDialect;
+import io.nebis.spring.sql.SqlErrors;
+import io.nebis.spring.sql.SqlStatement;
+import io.nebis.spring.sql.SqlStatement.Kind;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
 import java.sql.ResultSet;
@@ -78,6 +83,7 @@ final class WatchedStatement implements InvocationHandler {
             texts.add(sqlOf(arguments, prepared));
         }
         watch.used();
+        watch.settleProcedureBefore(texts);
         Effects effects = watch.watcher();
         if (effects == null) {
             return send(method, arguments);
@@ -93,6 +99,8 @@ final class WatchedStatement implements InvocationHandler {
         boolean commits = parsed.stream().anyMatch(SqlStatement::commits);
         if (commits) {
             watch.announceCommit();
+        } else if (!autoCommit) {
+            watch.watchProcedures(effects, parsed);
         }
         Writes ending = Writes.IN_DOUBT;
         try {
@@ -108,7 +116,7 @@ final class WatchedStatement implements InvocationHandler {
         } catch (Throwable failure) {
             // A batch may have applied its earlier statements.
             boolean refused = !isBatch && failure instanceof SQLException error
-                    && SqlErrors.wasRefused(error.getSQLState(), error.getErrorCode());
+                    && SqlErrors.wasRefused(error, watch.dialect());
             parsed.stream().filter(one -> !(refused && one.atomic())).forEach(one -> failed(effects, autoCommit, one));
             throw failure;
         } finally {
