@@ -82,13 +82,13 @@ def serve_through_failovers(options: Options, servers: Servers, url: str) -> Non
     unknown: set[str] = set()
     with contextlib.ExitStack() as stack:
         first, second = Router(stack, port), Router(stack, port)
-        # In `execute` mode only the record protects an order, so a claim that was lost would run it twice.
+        # Without the resolver only the record protects an order, so a claim that was lost would run it twice.
         [instance] = start_instances(stack, options, ROOT / "examples/spring",
                                      "io.nebis.example.orders.OrderApplication", {
             "spring.datasource.url": url.format(hosts=f"{HOST}:{first.port},{HOST}:{second.port}"),
             "spring.sql.init.mode": "never", "nebis.connections": "application",
             "nebis.idempotent.lock.driver": "none", "nebis.idempotent.limits.local-cache-bytes": "0",
-            "nebis.idempotent.operations.createOrder.mode": "execute"}, 1)
+            "nebis.idempotent.operations.createOrder.on-unknown": "hold"}, 1)
 
         def customer(number: int) -> None:
             token = Request("/order/token").until_done([instance]).body["data"]

@@ -130,17 +130,23 @@ def concurrent_duplicates(shop: Shop) -> str:
 def retry_after_restart(shop: Shop) -> str:
     finished, interrupted = shop.new_order("finished before the kill"), shop.new_order("interrupted by the kill")
     shop.confirm(finished, finished.until_done([shop.first]))
-    with shop.database.locking(STOCK):
-        attempt = shop.send_later(interrupted, shop.first)
-        shop.database.await_statement("UPDATE products")
-        shop.first.kill()
+    unrecorded = shop.new_order("killed after the commit")
+    with shop.database.finishes_failing():
+        order_id = shop.confirm(unrecorded, unrecorded.until_done([shop.first]))
+        payment = Request("/order/pay", {"orderId": order_id, "userId": 1}).until_done([shop.first])
+        with shop.database.locking(STOCK):
+            attempt = shop.send_later(interrupted, shop.first)
+            shop.database.await_statement("UPDATE products")
+            shop.first.kill()
     expect(attempt.result().status == 0, "a killed instance answered")
     shop.first.start()
     shop.first.await_ready()
     shop.expect_replay(finished, shop.first)
+    shop.expect_replay(unrecorded, shop.first)
+    expect(shop.pay(order_id).body == payment.body, "the resolver found another payment")
     shop.confirm(interrupted, interrupted.until_done([shop.first]))
     shop.expect_rows(interrupted, 1)
-    return "after kill -9, a finished order was replayed and an interrupted one ran again"
+    return "after kill -9, one order was replayed, the resolver found another, and an interrupted one ran again"
 
 
 def frozen_instance(shop: Shop) -> str:
@@ -164,7 +170,7 @@ def shared_table(shop: Shop) -> str:
     with contextlib.ExitStack() as stack:
         port, admin = reserve_port(stack), reserve_port(stack)
         configuration.write_text(json.dumps({"nebis": {"idempotent": {
-            "defaults": "0.5",
+            "defaults": "0.6",
             "datasources": {"primary": {"url": shop.url, "username": "app", "password": "app-secret"}},
             "lock": {"driver": "redis", "address": shop.servers.addresses["redis"]},
             "gateway": {"listen": f"{HOST}:{port}", "admin": f"{HOST}:{admin}",
@@ -230,7 +236,7 @@ def play(options: Options) -> None:
         for name, scene in SCENES.items():
             print(f"  {name:24}", end="", flush=True)
             print(scene(shop), flush=True)
-        # These operations are atomic, so a record that was UNKNOWN earlier has blocked no retry.
+        # A record that was UNKNOWN earlier has been settled by its missing mark or by the resolver.
         unknown = shop.database.rows("SELECT version, trace_id FROM idempotent_record WHERE status = 4")
         shop.audit().report(f"orders={len(shop.orders)} payments={len(shop.payments)}",
                             unknown_figures(unknown, shop.instances))

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The checkout service: Seata's AT mode over two databases, with instances and the coordinator killed."""
 import contextlib
-from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 
 from client import Answer, Request
@@ -11,6 +10,8 @@ from traffic import LIST_UNKNOWN_ATTEMPTS, Audit, Customers, unknown_figures
 MODULE = ROOT / "examples/spring/seata"
 PRODUCTS = 100
 SOLD_OUT = 0
+# The first has its transaction in the service, and the second on the protected method.
+PATHS = ("/checkout", "/global-checkout")
 
 
 class Checkout:
@@ -53,17 +54,9 @@ class Checkout:
                              for name in ("app", "stock"))
         wait_for("Seata's second phase", lambda: self.database.number(f"SELECT {pending}") == 0)
 
-    def await_second_branch(self) -> None:
+    def await_second_branches(self) -> None:
         blocked = "SELECT count(*) FROM information_schema.processlist WHERE info LIKE '%products%FOR UPDATE'"
-        wait_for("a request to reach the stock", lambda: self.database.number(blocked))
-
-    @contextlib.contextmanager
-    def finishes_failing(self) -> Iterator[None]:
-        """Keeps every record PROCESSING, as a crash just after the global commit does."""
-        self.database.rows("DELIMITER //\nCREATE TRIGGER no_finish BEFORE UPDATE ON idempotent_record FOR EACH ROW "
-                           "IF NEW.status <> OLD.status THEN SIGNAL SQLSTATE '45000'; END IF//")
-        yield
-        self.database.rows("DROP TRIGGER no_finish")
+        wait_for("the requests to reach the stock", lambda: self.database.number(blocked) >= len(PATHS))
 
     def audit(self) -> Audit:
         orders = self.database.rows("SELECT cart, id FROM orders")
@@ -72,66 +65,79 @@ class Checkout:
         return Audit.of(self.confirmed, ((cart_id, order_id) for cart_id, order_id in orders))
 
 
-def cart(name: str, product: int) -> Request:
-    return Request("/checkout", {"id": name, "product": product})
+def carts(name: str, product: int) -> list[Request]:
+    """Returns a request for each layout."""
+    return [Request(path, {"id": f"{name} at {path}", "product": product}) for path in PATHS]
 
 
 def global_commit(checkout: Checkout) -> str:
-    request = cart("commit", 1)
-    first = checkout.confirm(request, request.until_done([checkout.first]))
-    second = request.until_done([checkout.second])
-    expect(second.replayed and second.body == first.body, f"a second click got {second}")
+    for request in carts("commit", 1):
+        first = checkout.confirm(request, request.until_done([checkout.first]))
+        second = request.until_done([checkout.second])
+        expect(second.replayed and second.body == first.body, f"a second click got {second}")
     return "both databases committed, and another instance replayed the receipt"
 
 
 def global_rollback(checkout: Checkout) -> str:
-    request = cart("rollback", SOLD_OUT)
-    refusal = request.until_final([checkout.first])
-    expect(refusal.status == 400, f"an empty shelf gave {refusal}")
-    checkout.expect_orders(request, 0)
-    checkout.database.rows(f"UPDATE stock.products SET stock = 1 WHERE id = {SOLD_OUT}")
-    checkout.stocked += 1
-    checkout.confirm(request, request.until_done([checkout.second]))
+    for request in carts("rollback", SOLD_OUT):
+        refusal = request.until_final([checkout.first])
+        expect(refusal.status == 400, f"an empty shelf gave {refusal}")
+        checkout.expect_orders(request, 0)
+        checkout.database.rows(f"UPDATE stock.products SET stock = 1 WHERE id = {SOLD_OUT}")
+        checkout.stocked += 1
+        checkout.confirm(request, request.until_done([checkout.second]))
+    expect(checkout.database.number("SELECT count(*) FROM unknown_attempts") == 0, "a rollback left a record UNKNOWN")
     return "out of stock, so Seata undid the order; after a delivery, the same request succeeded"
 
 
 def killed_instance(checkout: Checkout) -> str:
-    committed, interrupted = cart("killed after the commit", 2), cart("killed between branches", 3)
-    with checkout.finishes_failing():
-        receipt = checkout.confirm(committed, committed.send(checkout.first.port))
+    committed, interrupted = carts("killed after the commit", 2), carts("killed between branches", 3)
+    with checkout.database.finishes_failing():
+        receipts = [checkout.confirm(request, request.send(checkout.first.port)) for request in committed]
         checkout.await_phase_two()
         with checkout.database.locking("SELECT id FROM stock.products WHERE id = 3"):
-            attempt = checkout.background.submit(interrupted.send, checkout.first.port)
-            checkout.await_second_branch()
-            checkout.expect_orders(interrupted, 1)
+            attempts = [checkout.background.submit(request.send, checkout.first.port) for request in interrupted]
+            checkout.await_second_branches()
+            for request in interrupted:
+                checkout.expect_orders(request, 1)
             checkout.first.kill()
-    expect(attempt.result().status == 0, "a killed instance answered")
-    replay = committed.until_done([checkout.second])
-    expect(replay.replayed and replay.body == receipt.body, f"the committed cart got {replay}")
-    checkout.confirm(interrupted, interrupted.until_done([checkout.second]))
-    checkout.expect_orders(interrupted, 1)
-    return "the witness proved a commit that Seata had forgotten; a half-done checkout was undone and ran again"
+    expect(all(attempt.result().status == 0 for attempt in attempts), "a killed instance answered")
+    for request, receipt in zip(committed, receipts, strict=True):
+        replay = request.until_done([checkout.second])
+        expect(replay.replayed and replay.body == receipt.body, f"the committed cart got {replay}")
+    for request in interrupted:
+        checkout.confirm(request, request.until_done([checkout.second]))
+        checkout.expect_orders(request, 1)
+    return "the resolver and the witness each proved a commit; half-done checkouts were undone and ran again"
 
 
 def frozen_instance(checkout: Checkout) -> str:
-    request = cart("frozen", 4)
+    requests = carts("frozen", 4)
+    orders = "SELECT id FROM orders WHERE cart LIKE 'frozen%'"
+
+    def first_orders_are_undone() -> bool:
+        for request in requests:
+            request.send(checkout.instances[2].port, timeout=1)
+        return not any(order in first_orders for order in checkout.database.rows(orders))
+
     with contextlib.ExitStack() as freeze:
         with checkout.database.locking("SELECT id FROM stock.products WHERE id = 4"):
-            attempt = checkout.background.submit(request.send, checkout.second.port)
-            checkout.await_second_branch()
+            attempts = [checkout.background.submit(request.send, checkout.second.port) for request in requests]
+            checkout.await_second_branches()
+            first_orders = checkout.database.rows(orders)
             freeze.enter_context(checkout.second.frozen())
-        ended = "SELECT count(*) FROM idempotent_record WHERE status NOT IN (0, 1)"
-        wait_for("recovery", lambda: request.send(checkout.instances[2].port) and checkout.database.number(ended))
-    late = attempt.result()
-    expect(late.status != 200 or late.replayed, f"the instance that had lost its lease answered {late}")
-    checkout.confirm(request, request.until_done(checkout.instances[1:]))
-    checkout.expect_orders(request, 1)
-    return "the instance that woke up could not commit, and the retry made one order"
+        wait_for("recovery", first_orders_are_undone)
+    for request, attempt in zip(requests, attempts, strict=True):
+        late = attempt.result()
+        expect(late.status != 200 or late.replayed, f"the instance that had lost its lease answered {late}")
+        checkout.confirm(request, request.until_done(checkout.instances[1:]))
+        checkout.expect_orders(request, 1)
+    return "the instance that woke up could not commit, and each retry made one order"
 
 
 def kills_under_load(checkout: Checkout) -> str:
     def customer(number: int) -> None:
-        request = cart(f"customer {number}", 1 + number % PRODUCTS)
+        request = carts(f"customer {number}", 1 + number % PRODUCTS)[number % len(PATHS)]
         second_click = checkout.background.submit(request.until_done, checkout.instances)
         checkout.confirm(request, request.until_done(checkout.instances))
         checkout.confirm(request, second_click.result())

@@ -104,6 +104,14 @@ class Mariadb:
             expect(bool(session.stdout and session.stdout.readline()), f"{select} found no row to lock")
             yield
 
+    @contextlib.contextmanager
+    def finishes_failing(self) -> Iterator[None]:
+        """Keeps every record PROCESSING, as a crash just after the application's commit does."""
+        self.rows("DELIMITER //\nCREATE TRIGGER no_finish BEFORE UPDATE ON idempotent_record FOR EACH ROW "
+                  "IF NEW.status <> OLD.status THEN SIGNAL SQLSTATE '45000'; END IF//")
+        yield
+        self.rows("DROP TRIGGER no_finish")
+
     def await_statement(self, start: str) -> None:
         running = f"SELECT count(*) FROM information_schema.processlist WHERE info LIKE '{start}%'"
         wait_for(f"a request to reach {start}", lambda: self.number(running))

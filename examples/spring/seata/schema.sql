@@ -2,7 +2,7 @@
 CREATE DATABASE stock;
 GRANT SELECT, INSERT, UPDATE, DELETE ON stock.* TO app;
 
-CREATE TABLE app.orders (id CHAR(36) PRIMARY KEY, cart VARCHAR(64) NOT NULL);
+CREATE TABLE app.orders (id CHAR(36) PRIMARY KEY, cart VARCHAR(64) NOT NULL, xid VARCHAR(128) NOT NULL, KEY (cart));
 CREATE TABLE app.nebis_witness (xid VARCHAR(128) PRIMARY KEY);
 CREATE TABLE app.undo_log (
     branch_id     BIGINT       NOT NULL,

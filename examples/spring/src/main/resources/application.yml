@@ -19,10 +19,11 @@ spring:
 # The records are stored in spring.datasource, and the locks in spring.data.redis.
 nebis:
   idempotent:
-    defaults: "0.5"
+    defaults: "0.6"
     # The annotations are those of the original design, so their effects are declared here.
     effects: database
     failure-expression: none
+    outcome-resolver: orderResolver
     datasources:
       primary:
         create-schema: true

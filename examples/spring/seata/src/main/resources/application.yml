@@ -22,7 +22,7 @@ seata:
 # The records are stored in spring.datasource, outside the global transaction.
 nebis:
   idempotent:
-    defaults: "0.5"
+    defaults: "0.6"
     failure-expression: none
     datasources:
       primary:

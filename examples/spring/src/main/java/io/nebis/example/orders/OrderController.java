@@ -7,14 +7,13 @@ import io.nebis.spring.IdempotentContext;
 import io.nebis.spring.IdempotentTokenService;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.transaction.annotation.Transactional;
 import org.springframework.validation.annotation.Validated;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.RestController;
 
-/** Both POST methods are transactional on the database that holds the records, so effect and record commit together. */
+/** The transactions are in the service. Each row gets its request's key, by which {@link OrderResolver} finds it. */
 @RestController
 public class OrderController {
     private static final Logger STARTS = LoggerFactory.getLogger("start-ledger");
@@ -34,18 +33,16 @@ public class OrderController {
 
     @PostMapping("/order/create")
     @Idempotent(bizType = "createOrder", keyFromHeader = "X-Idempotent-Token")
-    @Transactional
     public R<OrderVO> createOrder(@RequestBody @Validated OrderCreateRequest request) {
         recordStart();
-        return R.ok(orderService.create(request));
+        return R.ok(orderService.create(request, IdempotentContext.current().attempt().key()));
     }
 
     @PostMapping("/order/pay")
     @Idempotent(bizType = "payOrder", keyExpression = "#request.orderId + ':' + #request.userId")
-    @Transactional
     public R<PayResult> payOrder(@RequestBody @Validated PayRequest request) {
         recordStart();
-        return R.ok(orderService.pay(request));
+        return R.ok(orderService.pay(request, IdempotentContext.current().attempt().key()));
     }
 
     /** The scenes turn this logger on to audit which handlers started. A trace id contains the key, so leave it off. */

@@ -7,6 +7,7 @@ import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.jdbc.support.GeneratedKeyHolder;
 import org.springframework.jdbc.support.KeyHolder;
 import org.springframework.stereotype.Service;
+import org.springframework.transaction.annotation.Transactional;
 
 /** The business logic. It has no check for duplicates: every call inserts a row. */
 @Service
@@ -17,12 +18,14 @@ public class OrderService {
         this.jdbc = jdbc;
     }
 
-    public OrderVO create(OrderCreateRequest request) {
+    @Transactional
+    public OrderVO create(OrderCreateRequest request, String requestKey) {
         long cents = request.quantity() * find("no such product", "SELECT cents FROM products WHERE sku = ?",
                 request.sku());
         find("no such user", "SELECT id FROM users WHERE id = ?", request.userId());
-        long id = insert("INSERT INTO orders (user_id, sku, quantity, cents, note) VALUES (?, ?, ?, ?, ?)",
-                request.userId(), request.sku(), request.quantity(), cents, request.note());
+        long id = insert(
+                "INSERT INTO orders (user_id, sku, quantity, cents, note, request_key) VALUES (?, ?, ?, ?, ?, ?)",
+                request.userId(), request.sku(), request.quantity(), cents, request.note(), requestKey);
         int changed = jdbc.sql("UPDATE products SET stock = stock - ? WHERE sku = ? AND stock >= ?")
                 .params(request.quantity(), request.sku(), request.quantity()).update();
         if (changed == 0) {
@@ -31,10 +34,12 @@ public class OrderService {
         return new OrderVO(id, request.sku(), request.quantity(), cents);
     }
 
-    public PayResult pay(PayRequest request) {
+    @Transactional
+    public PayResult pay(PayRequest request, String requestKey) {
         long cents = find("no such order", "SELECT cents FROM orders WHERE id = ? AND user_id = ?",
                 request.orderId(), request.userId());
-        long id = insert("INSERT INTO payments (order_id, cents) VALUES (?, ?)", request.orderId(), cents);
+        long id = insert("INSERT INTO payments (order_id, cents, request_key) VALUES (?, ?, ?)",
+                request.orderId(), cents, requestKey);
         return new PayResult(id, request.orderId(), cents);
     }
 

@@ -1,53 +1,48 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.example.checkout;
 
+import io.nebis.example.checkout.CheckoutService.Cart;
+import io.nebis.example.checkout.CheckoutService.Receipt;
 import io.nebis.jni.Attempt;
 import io.nebis.spring.Idempotent;
 import io.nebis.spring.IdempotentContext;
 import io.nebis.spring.seata.IdempotentRollback;
-import java.util.UUID;
-import javax.sql.DataSource;
 import org.apache.seata.spring.annotation.GlobalTransactional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.context.event.EventListener;
-import org.springframework.http.HttpStatus;
-import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.RestController;
-import org.springframework.web.server.ResponseStatusException;
 
-/** Writes an order to one database and takes its item from the stock in another, once for each cart. */
+/** Checks each cart out once, in either of two layouts. An application needs only one of them. */
 @RestController
 public class CheckoutController {
     private static final Logger LOG = LoggerFactory.getLogger(CheckoutController.class);
     private static final Logger STARTS = LoggerFactory.getLogger("start-ledger");
 
-    private final JdbcTemplate orders;
-    private final JdbcTemplate stock;
+    private final CheckoutService service;
 
-    public record Cart(String id, int product) { }
-
-    public record Receipt(String orderId) { }
-
-    public CheckoutController(DataSource orderDatabase, @Qualifier("stockDatabase") DataSource stockDatabase) {
-        this.orders = new JdbcTemplate(orderDatabase);
-        this.stock = new JdbcTemplate(stockDatabase);
+    public CheckoutController(CheckoutService service) {
+        this.service = service;
     }
 
+    /** The usual layout: the transaction is in the service, and a resolver settles a crash. */
     @PostMapping("/checkout")
-    @GlobalTransactional
-    @Idempotent(bizType = "checkout", effects = "database", keyExpression = "#cart.id")
+    @Idempotent(bizType = "checkout", effects = "database", keyExpression = "#cart.id",
+            outcomeResolver = "checkoutResolver")
     public Receipt checkout(@RequestBody Cart cart) {
         recordStart();
-        String orderId = UUID.randomUUID().toString();
-        orders.update("INSERT INTO orders (id, cart) VALUES (?, ?)", orderId, cart.id());
-        if (stock.update("UPDATE products SET stock = stock - 1 WHERE id = ? AND stock > 0", cart.product()) == 0) {
-            throw new ResponseStatusException(HttpStatus.BAD_REQUEST, "out of stock");
-        }
-        return new Receipt(orderId);
+        return service.checkout(cart);
+    }
+
+    /** With both annotations on one method, Nebis's witness settles a crash. */
+    @PostMapping("/global-checkout")
+    @GlobalTransactional
+    @Idempotent(bizType = "globalCheckout", effects = "database", keyExpression = "#cart.id")
+    public Receipt globalCheckout(@RequestBody Cart cart) {
+        recordStart();
+        return service.checkout(cart);
     }
 
     @EventListener
