@@ -22,6 +22,8 @@ final class Declarations {
         checkEffects(methods.stream().filter(ProtectedMethod::needsEffects).toList());
         checkFailures(methods.stream().filter(method -> method.successRule().needsExpression()).toList());
         warnOfEnvelopes(methods.stream().filter(method -> method.successRule().looksLikeEnvelope()).toList());
+        warnOfGlobalFailures(methods.stream()
+                .filter(method -> "hooked".equals(method.mode()) && method.successRule().hasExpression()).toList());
         methods.stream().filter(method -> !method.classifier().generalRetrySettings().isEmpty())
                 .collect(Collectors.groupingBy(method -> method.has(Behaviour.LIMITS_GENERAL_EXCEPTION_RULES)))
                 .forEach(Declarations::warnOfGeneralRetries);
@@ -34,6 +36,15 @@ final class Declarations {
                     .map(method -> method.successRule().advice() + " on " + StartupChecks.describe(method.method()))
                     .distinct().sorted().collect(Collectors.joining("; "))
                     + ". If a method never returns a failure, give it failureExpression = \"none\".");
+        }
+    }
+
+    private static void warnOfGlobalFailures(List<ProtectedMethod> methods) {
+        if (!methods.isEmpty()) {
+            LOG.warn("A failure that one of these methods returns is replayed, because its global transaction commits: "
+                    + methods.stream().map(method -> StartupChecks.describe(method.method())).distinct().sorted()
+                    .collect(Collectors.joining(", ")) + ". Throw an exception instead, which rolls back and frees the "
+                    + "key. If a method never returns a failure, give it failureExpression = \"none\".");
         }
     }
 

@@ -60,9 +60,14 @@ final class OutsideEffects implements CallingAttempt {
 
     @Override
     public void beforeKeyedCall(String destination) {
+        beforeKeyedCall(destination, false);
+    }
+
+    /** {@code isBranch} says that the call is part of a global transaction which began below the method. */
+    void beforeKeyedCall(String destination, boolean isBranch) {
         // The rollback of a global transaction also undoes the call. That of a step may free its request, whose retry
         // then has new step keys.
-        if (method.effects() == DeclaredEffects.DATABASE && !"hooked".equals(method.mode())) {
+        if (method.effects() == DeclaredEffects.DATABASE && !isBranch && !"hooked".equals(method.mode())) {
             String problem = StartupChecks.describe(method.method()) + " has effects = \"database\", but calls "
                     + destination + ", which a rollback does not undo. Move the call into an @IdempotentStep with "
                     + "effects = \"external\", or give this method those effects. If the call changes nothing, send it "

@@ -411,7 +411,7 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
         Runnable untrack = trackForResolver(invocation);
         try {
             visitors.prepare(invocation);
-            NativeCall call = operation.begin(invocation.built().request().marksWrites(plan.marksWrites()));
+            NativeCall call = plan.begin(operation, invocation.built().request().marksWrites(plan.marksWrites()));
             if (crashHooks != null) {
                 crashHooks.began(this, call);
             }

@@ -70,6 +70,9 @@ final class RunningAttempt implements Execution, IdempotentContext, StepCaller, 
         if (effects != null && method.has(Behaviour.HOLDS_EFFECTS_OUTSIDE_TRANSACTION)) {
             effects.guardWrites();
         }
+        if (effects != null && method.has(Behaviour.FREES_FAILURES_WITHOUT_EFFECT)) {
+            effects.global().followOutcomes();
+        }
         results = new AttemptResults(method, call, invocation, effects);
         exchange = inner == null && method.stored().storesResponses() ? invocation.exchange() : null;
     }
@@ -361,7 +364,7 @@ final class RunningAttempt implements Execution, IdempotentContext, StepCaller, 
 
     @Override
     public void beforeKeyedCall(String destination) {
-        results.outsideEffects().beforeKeyedCall(destination);
+        results.outsideEffects().beforeKeyedCall(destination, effects != null && effects.global().addCall());
     }
 
     @Override

@@ -84,6 +84,10 @@ final class SuccessRule {
         return looksLikeEnvelope;
     }
 
+    boolean hasExpression() {
+        return expression != null;
+    }
+
     /** Returns the attribute that the method should get, with the reason if the general setting does not serve. */
     String advice() {
         return "failureExpression = \"" + FailureExpression.example(type) + "\""

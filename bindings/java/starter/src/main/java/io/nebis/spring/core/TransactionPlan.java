@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
+import io.nebis.jni.NativeCall;
 import io.nebis.jni.NativeOperation;
+import io.nebis.jni.Request;
 import java.util.List;
 import org.aopalliance.intercept.MethodInvocation;
 
@@ -21,6 +23,11 @@ public interface TransactionPlan {
     /** Returns whether a call that begins now, on this thread, will mark its record before each durable write. */
     default boolean marksWrites() {
         return false;
+    }
+
+    /** Claims the key, or returns a call that has its answer. */
+    default NativeCall begin(NativeOperation operation, Request request) {
+        return operation.begin(request);
     }
 
     /**

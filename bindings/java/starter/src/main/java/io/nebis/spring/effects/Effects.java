@@ -20,6 +20,7 @@ public final class Effects implements WriteWatch {
     private final Map<Object, Write> transactions = new IdentityHashMap<>(1);
     private final DoubtResolver resolver;
     private final Doubts doubts;
+    private final GlobalWrites global = new GlobalWrites(this);
     /** Identifies the outermost running call of {@link #withoutEffect}, or is null. */
     private volatile Object exemption;
     private volatile Effects outer;
@@ -48,6 +49,8 @@ public final class Effects implements WriteWatch {
         private volatile boolean possible;
         /** Null while the transaction is open. */
         private volatile Writes ending;
+        /** From this attempt on, a global transaction stands for all the statements. It is -1 before the first. */
+        private volatile int firstCovered = -1;
 
         private Write(List<Effects> attempts, boolean certain) {
             this.attempts = attempts;
@@ -63,6 +66,15 @@ public final class Effects implements WriteWatch {
         @Override
         public boolean isOpen() {
             return ending == null;
+        }
+
+        /** Is called for each statement, with the global transaction whose rollback would undo it, or null. */
+        void belongsTo(String globalId) {
+            int first = 0;
+            while (first < attempts.size() && !attempts.get(first).global.covers(globalId)) {
+                first++;
+            }
+            firstCovered = Math.max(firstCovered, first);
         }
 
         /** Notes one of the statements, if they are not certain. */
@@ -115,7 +127,8 @@ public final class Effects implements WriteWatch {
         }
 
         private Writes endingFor(int attempt) {
-            return isOpen() ? Writes.IN_DOUBT : endedExempt && attempt >= firstExempt ? Writes.NONE : ending;
+            boolean isNoEffect = endedExempt && attempt >= firstExempt || attempt >= firstCovered && firstCovered >= 0;
+            return isOpen() ? Writes.IN_DOUBT : isNoEffect ? Writes.NONE : ending;
         }
     }
 
@@ -172,6 +185,11 @@ public final class Effects implements WriteWatch {
         if (mark != null) {
             beforeUnseenWrite();
         }
+    }
+
+    /** Returns the attempt's global transactions. */
+    public GlobalWrites global() {
+        return global;
     }
 
     boolean needsMark() {

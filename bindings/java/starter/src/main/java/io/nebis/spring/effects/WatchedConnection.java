@@ -46,6 +46,8 @@ final class WatchedConnection implements InvocationHandler, Doubt.Session {
     private boolean idle;
     /** The application has an object through which it can begin a transaction unseen. */
     private boolean unwrapped;
+    /** The global transaction whose rollback would undo the running statement, or null. */
+    private String globalId;
 
     private WatchedConnection(Connection target, Effects opener) {
         this.target = target;
@@ -215,12 +217,14 @@ final class WatchedConnection implements InvocationHandler, Doubt.Session {
     /** If it throws, the statement must not run. */
     void beforeStatement(Effects effects, SqlStatement sql, boolean autoCommit) throws SQLException {
         marks.beforeStatement(effects, sql, autoCommit);
+        globalId = GlobalWrites.undoing(sql, target);
     }
 
     /** Notes a statement. {@code doubt} is null if it has certainly written, or would have if its reply had come. */
     void report(Effects effects, boolean autoCommit, Writes ending, Doubt doubt) {
         user = Thread.currentThread();
         Effects.Write write = autoCommit ? effects.wrote(doubt == null) : open.add(effects, doubt == null);
+        write.belongsTo(globalId);
         if (autoCommit) {
             write.end(ending);
         }
@@ -261,6 +265,11 @@ final class WatchedConnection implements InvocationHandler, Doubt.Session {
             url = "";
             dialect = SqlDialect.OTHER;
         }
+    }
+
+    static Connection targetOf(Connection connection) {
+        return Proxy.isProxyClass(connection.getClass())
+                && Proxy.getInvocationHandler(connection) instanceof WatchedConnection own ? own.target : connection;
     }
 
     private static Object proxy(Object target, InvocationHandler handler) {

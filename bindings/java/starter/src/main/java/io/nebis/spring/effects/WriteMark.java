@@ -52,7 +52,8 @@ public final class WriteMark {
 
     /** Sets it just before a commit. Returns true if it is durable only with that commit. */
     boolean setBeforeCommit(Connection connection, int isolation) throws SQLException {
-        if (isNeeded() && JdbcInquiries.unwatched(() -> records.mark(call, connection, isolation))) {
+        if (isNeeded() && GlobalWrites.allowMarks()
+                && JdbcInquiries.unwatched(() -> records.mark(call, connection, isolation))) {
             isSet = true;
             return true;
         }

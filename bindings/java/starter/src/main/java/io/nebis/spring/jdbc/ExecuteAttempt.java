@@ -6,6 +6,7 @@ import io.nebis.spring.core.AttemptEnd;
 import io.nebis.spring.core.Execution;
 import io.nebis.spring.effects.DeclaredEffects;
 import io.nebis.spring.effects.Effects;
+import io.nebis.spring.effects.GlobalWrites;
 import io.nebis.spring.effects.Writes;
 import io.nebis.spring.rules.AttemptRules;
 import io.nebis.spring.rules.Facts.TransactionEnd;
@@ -53,7 +54,7 @@ final class ExecuteAttempt {
         TransactionStatus status = watch != null && transactional ? DeferredWrites.currentStatus() : null;
         boolean owns = status != null && status.isNewTransaction();
         Effects declared = execution.method().effects().isDeclared() ? execution.effects().orElse(null) : null;
-        if (declared != null && watch != null && !transactional) {
+        if (declared != null && (watch != null && !transactional || !GlobalWrites.allowMarks())) {
             declared.beforeUnwatchedCommit(); // an aspect has begun it, and its callbacks run after the watch
         }
         try {

@@ -3,6 +3,7 @@ package io.nebis.spring.jdbc;
 
 import io.nebis.spring.core.Execution;
 import io.nebis.spring.core.TransactionPlan;
+import io.nebis.spring.effects.GlobalWrites;
 import io.nebis.spring.effects.WriteMark;
 import java.util.List;
 import org.aopalliance.intercept.MethodInvocation;
@@ -21,7 +22,7 @@ record ExecutePlan(boolean transactional, boolean rollbackUndoesEffect, WriteMar
     @Override
     public boolean marksWrites() {
         return marks != null && !TransactionSynchronizationManager.isActualTransactionActive()
-                && DynamicTransactions.current() == null;
+                && DynamicTransactions.current() == null && GlobalWrites.allowMarks();
     }
 
     @Override

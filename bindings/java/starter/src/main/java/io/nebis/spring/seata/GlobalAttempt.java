@@ -1,13 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.seata;
 
+import io.nebis.jni.Behaviour;
 import io.nebis.jni.Certainty;
 import io.nebis.jni.Ending;
 import io.nebis.jni.Outcome;
 import io.nebis.jni.Result;
 import io.nebis.spring.NotExecutedException;
+import io.nebis.spring.core.AttemptEnd;
 import io.nebis.spring.core.Execution;
+import io.nebis.spring.effects.Writes;
+import io.nebis.spring.rules.Facts.Declaration;
 import java.sql.SQLException;
+import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.context.ApplicationEventPublisher;
@@ -20,14 +25,20 @@ final class GlobalAttempt {
     private final WitnessTables tables;
     private final ApplicationEventPublisher events;
     private final String traceId;
+    /** The method's writes outside the transaction and its declarations count, and not only the outcome. */
+    private final boolean usesAllFacts;
     private Witness witness;
     private boolean prepared;
+    /** Null unless the method has declared that it had no effect, although its transaction commits. */
+    private Result withoutEffect;
 
     GlobalAttempt(Execution execution, WitnessTables tables, ApplicationEventPublisher events) {
         this.execution = execution;
         this.tables = tables;
         this.events = events;
         this.traceId = execution.call().attempt().traceId();
+        this.usesAllFacts = execution.method().has(Behaviour.FREES_FAILURES_WITHOUT_EFFECT)
+                && execution.method().effects().isDeclared();
     }
 
     Execution execution() {
@@ -50,6 +61,7 @@ final class GlobalAttempt {
     /** Stores the transaction in the record, and then inserts the witness as the attempt's first branch. */
     void join(Witness chosen) {
         witness = chosen;
+        execution.effects().ifPresent(effects -> effects.global().runsIn(chosen.xid()));
         execution.call().joinTransaction(chosen.text());
         try {
             insert(chosen.text());
@@ -59,10 +71,28 @@ final class GlobalAttempt {
         }
     }
 
+    void prepareValue(Object value) {
+        prepare(usesAllFacts ? execution.returned(value) : AttemptEnd.of(execution.success(value)));
+    }
+
     /** Stores the result in the record, which stays PROCESSING. It throws if the transaction must not commit. */
-    void prepare(Result result) {
-        execution.call().prepare(result);
-        prepared = true;
+    void prepare(AttemptEnd end) {
+        // A commit counts as a write, because the other branches cannot be seen.
+        Result result = execution.decide(end, usesAllFacts ? Writes.COMMITTED : Writes.UNWATCHED);
+        withoutEffect = usesAllFacts && result.certainty() == Certainty.NOT_EXECUTED ? result : null;
+        if (withoutEffect == null) {
+            execution.call().prepare(result);
+            prepared = true;
+        }
+    }
+
+    boolean hadNoEffect() {
+        return withoutEffect != null;
+    }
+
+    /** Describes a value for the case of a rollback, or returns null if the rollback alone decides. */
+    AttemptEnd ifRolledBack(Object value) {
+        return usesAllFacts ? execution.rolledBack(value) : null;
     }
 
     void insert(String key) throws SQLException {
@@ -79,11 +109,60 @@ final class GlobalAttempt {
     /** Ends the call of a method that has not started. The caller's answer lacks the reason, so it is logged. */
     void refuse(Throwable reason) {
         LOG.error("{} did not run: {}", execution.method().name(), String.valueOf(reason));
-        end(Ending.ROLLED_BACK, reason, Result.failed(Certainty.NOT_EXECUTED, "the method was not called"));
+        finish(Ending.ROLLED_BACK, reason, Result.failed(Certainty.NOT_EXECUTED, "the method was not called"));
     }
 
-    /** Ends the call. {@code failure} and its classification {@code result} are null if the method returned. */
-    void end(Ending ending, Throwable failure, Result result) {
+    /** Ends the call. {@code failure} is null if the method returned, and {@code end} may then be null too. */
+    void end(Ending ending, Throwable failure, AttemptEnd end) {
+        if (withoutEffect != null) {
+            finish(Ending.ROLLED_BACK, failure, withoutEffect);
+            if (ending == Ending.COMMITTED) {
+                deleteWitness();
+            }
+        } else if (ending == Ending.ROLLED_BACK && end != null) {
+            endAfterRollback(failure, end);
+        } else {
+            finish(ending, failure, failure == null ? null : execution.decide(end, Writes.UNWATCHED));
+        }
+    }
+
+    /** The attempt's watch has only what was written outside the transaction. */
+    private void endAfterRollback(Throwable failure, AttemptEnd end) {
+        Result result = usesAllFacts ? execution.decide(end) : execution.decide(end, Writes.UNWATCHED);
+        Certainty certainty = result.certainty();
+        Declaration listed = certainty == Certainty.UNLISTED ? end.facts().declaration() : Declaration.NONE;
+        boolean isUnknown = certainty == Certainty.UNKNOWN || listed == Declaration.UNKNOWN;
+        boolean acceptsRepeats = "retry".equals(execution.method().requestedSetting("on-unknown"));
+        // The engine frees a prepared record after a rollback, whatever the result.
+        if (usesAllFacts && hasRecord() && !acceptsRepeats
+                && (isUnknown || prepared && certainty == Certainty.REJECTED)) {
+            hold();
+            finish(Ending.UNDECIDED, failure, result);
+            return;
+        }
+        // The engine frees these keys in any case. Its log and a step's request must learn the same.
+        boolean isFreed = isUnknown || certainty == Certainty.UNLISTED && listed != Declaration.REFUSAL;
+        finish(Ending.ROLLED_BACK, failure, isFreed ? result.with(Certainty.NOT_EXECUTED) : result);
+    }
+
+    private void deleteWitness() {
+        try {
+            tables.delete(witness.database(), List.of(witness.text()));
+        } catch (SQLException e) {
+            LOG.warn("An old row of nebis_witness cannot be deleted: {}", e.toString());
+        }
+    }
+
+    private void hold() {
+        try {
+            tables.hold(witness);
+        } catch (SQLException e) {
+            LOG.error("{} may have had an effect outside the global transaction {}, but nebis_witness cannot be "
+                    + "written, so a retry may run it again.", execution.method().name(), witness.xid(), e);
+        }
+    }
+
+    private void finish(Ending ending, Throwable failure, Result result) {
         // Recovery settles a commit whose result was never stored.
         execution.call().endTransaction(ending == Ending.COMMITTED && !prepared ? Ending.UNDECIDED : ending, result);
         Outcome outcome = execution.call().answer().outcome();

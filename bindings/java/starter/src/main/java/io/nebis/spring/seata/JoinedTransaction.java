@@ -6,6 +6,7 @@ import io.nebis.jni.Ending;
 import io.nebis.jni.NativeException;
 import io.nebis.jni.Result;
 import io.nebis.spring.OutcomeUnknownException;
+import io.nebis.spring.core.AttemptEnd;
 import io.nebis.spring.core.Execution;
 import io.nebis.spring.effects.Writes;
 import java.sql.SQLException;
@@ -26,6 +27,7 @@ final class JoinedTransaction {
     private final LocalRollback localRollback = new LocalRollback();
     private long waitingSince;
     private Throwable failure;
+    private AttemptEnd described;
     private Result classified;
 
     JoinedTransaction(GlobalAttempt attempt) {
@@ -51,12 +53,18 @@ final class JoinedTransaction {
             if (!localRollback.isCertain()) {
                 complete(value);
             }
+            if (attempt.hadNoEffect()) {
+                attempt.end(Ending.ROLLED_BACK, null, null);
+                return value;
+            }
+            described = attempt.ifRolledBack(value);
         } catch (Throwable e) {
             failure = e;
-            classified = execution.decide(execution.failure(e), Writes.UNWATCHED);
+            described = execution.failure(e);
+            classified = execution.decide(described, Writes.UNWATCHED);
             boolean noEffect = classified.certainty() == Certainty.NOT_EXECUTED || execution.isRetryable(e);
             if (noEffect && !attempt.isPrepared()) {
-                attempt.end(Ending.ROLLED_BACK, e, classified);
+                attempt.end(Ending.ROLLED_BACK, e, described);
                 throw e;
             }
         }
@@ -96,7 +104,7 @@ final class JoinedTransaction {
 
     void end(Ending ending) {
         try {
-            attempt.end(ending, failure, classified);
+            attempt.end(ending, failure, described);
         } finally {
             execution.call().close();
         }
@@ -104,8 +112,10 @@ final class JoinedTransaction {
 
     private void complete(Object value) {
         try {
-            attempt.prepare(execution.success(value));
-            attempt.insert(attempt.witness().completionKey());
+            attempt.prepareValue(value);
+            if (attempt.isPrepared()) {
+                attempt.insert(attempt.witness().completionKey());
+            }
         } catch (SQLException | NativeException e) {
             throw new OutcomeUnknownException(execution.method().name() + " has run, but its result cannot be "
                     + "recorded. Roll the global transaction " + attempt.witness().xid() + " back.", e);

@@ -3,6 +3,7 @@ package io.nebis.spring.seata;
 
 import io.nebis.spring.core.TransactionPlan;
 import io.nebis.spring.core.TransactionStrategy;
+import io.nebis.spring.effects.GlobalWrites;
 import io.nebis.spring.method.IdempotentMethod;
 import java.lang.reflect.Method;
 import java.util.List;
@@ -20,6 +21,7 @@ final class OldClientGuard implements TransactionStrategy {
     OldClientGuard(ApplicationContext context) {
         this.currentXid = ClassUtils.getMethod(ClassUtils.resolveClassName(ROOT_CONTEXT, context.getClassLoader()),
                 "getXID");
+        GlobalWrites.cannotBeSeen();
     }
 
     @Override

@@ -2,6 +2,7 @@
 package io.nebis.spring.seata;
 
 import java.sql.SQLException;
+import org.apache.seata.core.context.RootContext;
 import org.apache.seata.core.exception.TransactionException;
 import org.apache.seata.core.model.GlobalStatus;
 import org.apache.seata.core.model.TransactionManager;
@@ -57,6 +58,30 @@ final class Outcomes {
             LOG.warn("The outcome of the global transaction {} cannot be determined yet: {}", witness.xid(),
                     e.toString());
             return Verdict.PENDING;
+        }
+    }
+
+    /** For recovery, which must not free the key of an attempt whose outcome a rollback has left unknown. */
+    Verdict recover(Witness witness) {
+        Verdict verdict = decide(witness, false);
+        try {
+            return verdict == Verdict.ROLLED_BACK && tables.contains(witness, witness.holdKey()) ? Verdict.PENDING
+                    : verdict;
+        } catch (SQLException e) {
+            LOG.warn("The witness of the global transaction {} cannot be read: {}", witness.xid(), e.toString());
+            return Verdict.PENDING;
+        }
+    }
+
+    /** True if a record's attempt has returned in this thread's global transaction, and has not been undone. */
+    boolean isCompleteInThisTransaction(String stored) {
+        Witness witness = Witness.parse(stored);
+        try {
+            return witness != null && witness.isJoined() && witness.xid().equals(RootContext.getXID())
+                    && tables.contains(witness, witness.completionKey());
+        } catch (SQLException e) {
+            LOG.warn("The witness of the global transaction {} cannot be read: {}", witness.xid(), e.toString());
+            return false;
         }
     }
 

@@ -4,7 +4,6 @@ package io.nebis.spring.seata;
 import io.nebis.jni.Ending;
 import io.nebis.spring.NotExecutedException;
 import io.nebis.spring.core.Execution;
-import io.nebis.spring.effects.Writes;
 import java.util.function.Predicate;
 import org.aopalliance.intercept.MethodInvocation;
 import org.apache.seata.common.exception.FrameworkException;
@@ -60,8 +59,8 @@ final class OwnTransaction extends TransactionHookAdapter {
             throw failure;
         }
         Ending ending = ending(failure);
-        attempt.end(ending, failure,
-                failure == null ? null : execution.decide(execution.failure(failure), Writes.UNWATCHED));
+        attempt.end(ending, failure, failure != null ? execution.failure(failure)
+                : ending == Ending.ROLLED_BACK ? attempt.ifRolledBack(returned) : null);
         if (failure == null) {
             return returned;
         }
@@ -111,13 +110,13 @@ final class OwnTransaction extends TransactionHookAdapter {
         } catch (Throwable e) {
             thrown = e;
             if (!rollsBackOn.test(e)) {
-                attempt.prepare(attempt.execution().decide(attempt.execution().committedFailure(e), Writes.UNWATCHED));
+                attempt.prepare(attempt.execution().committedFailure(e));
             }
             throw e;
         }
         localRollback.watch();
         if (!localRollback.isRequested()) {
-            attempt.prepare(attempt.execution().success(value));
+            attempt.prepareValue(value);
         }
         return value;
     }

@@ -72,7 +72,7 @@ final class SeataRecovery {
             return;
         }
         Witness witness = Witness.parse(question);
-        engine.reply(question, switch (witness == null ? Outcomes.Verdict.PENDING : outcomes.decide(witness, false)) {
+        engine.reply(question, switch (witness == null ? Outcomes.Verdict.PENDING : outcomes.recover(witness)) {
             case COMMITTED -> Ending.COMMITTED;
             case ROLLED_BACK -> Ending.ROLLED_BACK;
             default -> Ending.UNDECIDED;

@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.seata;
 
+import io.nebis.jni.NativeCall;
 import io.nebis.jni.NativeEngine;
+import io.nebis.jni.NativeException;
 import io.nebis.jni.NativeOperation;
+import io.nebis.jni.Outcome;
+import io.nebis.jni.Request;
 import io.nebis.spring.core.Execution;
 import io.nebis.spring.core.TransactionPlan;
 import io.nebis.spring.core.TransactionStrategy;
@@ -17,6 +21,8 @@ import org.apache.seata.spring.annotation.GlobalTransactionScanner;
 import org.apache.seata.tm.api.transaction.NoRollbackRule;
 import org.apache.seata.tm.api.transaction.RollbackRule;
 import org.apache.seata.tm.api.transaction.TransactionInfo;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.SmartLifecycle;
@@ -25,6 +31,7 @@ import org.springframework.core.annotation.MergedAnnotation;
 
 /** Makes the record of a {@code @GlobalTransactional} method follow the outcome of its global transaction. */
 final class SeataStrategy implements TransactionStrategy, SmartLifecycle, ApplicationListener<ContextClosedEvent> {
+    private static final Logger LOG = LoggerFactory.getLogger(SeataStrategy.class);
     /** Stops after the engine's drain, and before the data sources are closed. */
     private static final int PHASE = 512;
 
@@ -39,6 +46,7 @@ final class SeataStrategy implements TransactionStrategy, SmartLifecycle, Applic
     SeataStrategy(ApplicationContext context, Duration witnessDelay) {
         this.context = context;
         this.recovery = new SeataRecovery(outcomes, new WitnessCleaner(tables, witnessDelay));
+        WatchedClient.install();
     }
 
     @Override
@@ -140,6 +148,27 @@ final class SeataStrategy implements TransactionStrategy, SmartLifecycle, Applic
             if (running) { // a lazy bean
                 recovery.start(context.getBean(NativeEngine.class));
             }
+        }
+
+        /** A repeat in the first attempt's own transaction cannot wait for the decision, which waits for it. */
+        @Override
+        public NativeCall begin(NativeOperation operation, Request request) {
+            NativeCall call = operation.begin(request);
+            Outcome outcome = call.answer() == null ? null : call.answer().outcome();
+            boolean isOpen = outcome == Outcome.IN_PROGRESS || outcome == Outcome.UNKNOWN;
+            if (!isOpen || alwaysNew || !RootContext.inGlobalTransaction() || call.answer().stepId() != 0) {
+                return call;
+            }
+            try {
+                NativeCall replay = operation.replayPrepared(request, outcomes::isCompleteInThisTransaction);
+                if (replay != null) {
+                    call.close();
+                    return replay;
+                }
+            } catch (NativeException e) {
+                LOG.warn("A repeat in the global transaction {} cannot read its record.", RootContext.getXID(), e);
+            }
+            return call;
         }
 
         @Override

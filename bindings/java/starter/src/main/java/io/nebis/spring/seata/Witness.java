@@ -38,6 +38,11 @@ record Witness(String xid, String database, String attempt) {
         return xid + "|" + database + (isJoined() ? "|" + attempt : "");
     }
 
+    /** The key of a row outside the transaction. It shows that the rollback may not have undone the whole attempt. */
+    String holdKey() {
+        return text() + "|held";
+    }
+
     /** The key of the row that shows a complete attempt. */
     String completionKey() {
         return isJoined() ? text() + "|done" : text();

@@ -2,6 +2,7 @@
 package io.nebis.spring.seata;
 
 import io.nebis.spring.NotExecutedException;
+import io.nebis.spring.effects.GlobalWrites;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -15,6 +16,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.seata.common.ConfigurationKeys;
 import org.apache.seata.config.ConfigurationFactory;
+import org.apache.seata.core.context.RootContext;
 import org.apache.seata.core.model.BranchType;
 import org.apache.seata.rm.DefaultResourceManager;
 import org.apache.seata.rm.datasource.ConnectionProxy;
@@ -27,6 +29,7 @@ import org.springframework.util.DigestUtils;
 final class WitnessTables {
     private static final int QUERY_TIMEOUT_SECONDS = 4;
     private static final String CREATE = "CREATE TABLE nebis_witness (xid VARCHAR(128) PRIMARY KEY)";
+    private static final String INSERT = "INSERT INTO nebis_witness (xid) VALUES (?)";
 
     /** By database. */
     private final Map<String, Boolean> hasTable = new ConcurrentHashMap<>();
@@ -74,9 +77,15 @@ final class WitnessTables {
     void insert(Witness witness, String key) throws SQLException {
         DataSourceProxy database = database(witness.database());
         Connection callers = witness.isJoined() ? callersConnection(database) : null;
-        try (Connection own = callers == null ? database.getConnection() : null) {
-            update(callers == null ? own : callers, callers == null, "INSERT INTO nebis_witness (xid) VALUES (?)",
-                    List.of(key));
+        try (Connection own = callers == null ? new ConnectionProxy(database, plainConnection(database)) : null) {
+            update(callers == null ? own : callers, callers == null, INSERT, List.of(key));
+        }
+    }
+
+    /** Inserts the row of {@link Witness#holdKey}, outside any global transaction. */
+    void hold(Witness witness) throws SQLException {
+        try (Connection connection = plainConnection(database(witness.database()))) {
+            update(connection, true, INSERT, List.of(witness.holdKey()));
         }
     }
 
@@ -97,7 +106,7 @@ final class WitnessTables {
     }
 
     void delete(String database, List<String> keys) throws SQLException {
-        try (Connection connection = database(database).getPlainConnection()) {
+        try (Connection connection = plainConnection(database(database))) {
             String marks = String.join(",", Collections.nCopies(keys.size(), "?"));
             update(connection, true, "DELETE FROM nebis_witness WHERE xid IN (" + marks + ")", keys);
         }
@@ -135,7 +144,7 @@ final class WitnessTables {
     }
 
     private static boolean exists(DataSourceProxy database, String sql, String value) throws SQLException {
-        try (Connection connection = database.getPlainConnection();
+        try (Connection connection = plainConnection(database);
                 PreparedStatement statement = connection.prepareStatement(sql)) {
             statement.setQueryTimeout(QUERY_TIMEOUT_SECONDS);
             statement.setString(1, value);
@@ -149,6 +158,18 @@ final class WitnessTables {
         }
     }
 
+    /** The application's own proxy may wrap a bean that Seata proxies as well, as long as the thread has an XID. */
+    private static Connection plainConnection(DataSourceProxy database) throws SQLException {
+        String xid = RootContext.unbind();
+        try {
+            return database.getPlainConnection();
+        } finally {
+            if (xid != null) {
+                RootContext.bind(xid);
+            }
+        }
+    }
+
     /** Returns the connection of this thread's writable Spring transaction on that database, or null. */
     private static Connection callersConnection(DataSourceProxy database) {
         if (!TransactionSynchronizationManager.isActualTransactionActive()
@@ -157,8 +178,8 @@ final class WitnessTables {
         }
         for (Object resource : TransactionSynchronizationManager.getResourceMap().values()) {
             if (resource instanceof ConnectionHolder holder && holder.getConnectionHandle() != null
-                    && holder.getConnection() instanceof ConnectionProxy proxy
-                    && proxy.getDataSourceProxy() == database) {
+                    && GlobalWrites.unwatched(holder.getConnection()) instanceof ConnectionProxy proxy
+                    && proxy.getDataSourceProxy().getResourceId().equals(database.getResourceId())) {
                 return proxy;
             }
         }

@@ -24,6 +24,7 @@ import org.apache.seata.core.exception.TransactionException;
 import org.apache.seata.rm.datasource.DataSourceProxy;
 import org.apache.seata.spring.annotation.GlobalTransactionScanner;
 import org.apache.seata.spring.annotation.GlobalTransactional;
+import org.apache.seata.spring.annotation.datasource.SeataAutoDataSourceProxyCreator;
 import org.apache.seata.tm.api.GlobalTransaction;
 import org.apache.seata.tm.api.GlobalTransactionContext;
 import org.apache.seata.tm.api.transaction.Propagation;
@@ -32,17 +33,23 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.autoconfigure.aop.AopAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.PayloadApplicationEvent;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.DependsOn;
 import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.Primary;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.annotation.Transactional;
@@ -51,13 +58,14 @@ import org.springframework.transaction.support.TransactionTemplate;
 
 /** Seata's server and AT client on PostgreSQL. The scene "seata" of examples/spring has the crashes, on MariaDB. */
 @Tag("seata")
-class GlobalTransactionTest {
+@ExtendWith(OutputCaptureExtension.class)
+class GlobalTransactionTest extends DeclaredMethodCases {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final Runnable NOTHING = () -> { };
     private static final List<Object> EVENTS = new CopyOnWriteArrayList<>();
     private static final String URL = "jdbc:postgresql://" + System.getenv("NEBIS_TEST_POSTGRES") + "/postgres";
     private static final DataSource DATABASE = new DriverManagerDataSource(URL, "app", "");
-    private static final JdbcTemplate PLAIN = new JdbcTemplate(DATABASE);
+    static final JdbcTemplate PLAIN = new JdbcTemplate(DATABASE);
     private static ConfigurableApplicationContext context;
     private static Orders orders;
 
@@ -137,7 +145,7 @@ class GlobalTransactionTest {
 
     @Configuration(proxyBeanMethods = false)
     @EnableTransactionManagement
-    @Import(Orders.class)
+    @Import({Orders.class, Shop.class, Shop.Service.class})
     @ImportAutoConfiguration({AopAutoConfiguration.class, NebisEngineAutoConfiguration.class,
         IdempotentConfiguration.class, SeataConfiguration.class, LocalTransactionConfiguration.class})
     static class Application {
@@ -147,14 +155,42 @@ class GlobalTransactionTest {
         }
 
         @Bean
-        DataSource dataSource() {
-            return new DataSourceProxy(DATABASE);
+        static SeataAutoDataSourceProxyCreator automaticProxies() {
+            return new SeataAutoDataSourceProxyCreator(false, new String[] {DelegatingDataSource.class.getName()},
+                    "AT");
+        }
+
+        @Bean
+        DataSource unproxied() {
+            return new DelegatingDataSource(DATABASE);
+        }
+
+        @Bean
+        JdbcTemplate proxyAroundTheWatch(@Qualifier("unproxied") DataSource unproxied) {
+            return new JdbcTemplate(new DataSourceProxy(unproxied));
+        }
+
+        @Bean
+        @DependsOn("proxyAroundTheWatch")
+        DataSource pool() {
+            return DATABASE;
+        }
+
+        /** Seata keeps the last proxy of a database as its resource. This one wraps the automatic proxy. */
+        @Bean
+        @Primary
+        DataSource dataSource(@Qualifier("pool") DataSource pool) {
+            return new DataSourceProxy(pool);
         }
 
         @Bean
         DataSourceTransactionManager transactionManager(DataSource dataSource) {
             return new DataSourceTransactionManager(dataSource);
         }
+    }
+
+    GlobalTransactionTest() {
+        super(context);
     }
 
     @BeforeAll
@@ -180,6 +216,7 @@ class GlobalTransactionTest {
                         "nebis.connections=application",  // the records must stay out of the proxy's branches
                         "spring.datasource.username=app", "nebis.idempotent.lock.driver=none",
                         "nebis.idempotent.datasources.primary.create-schema=true", "nebis.seata.witness-delay=0",
+                        "nebis.idempotent.retryable-exceptions=java.util.ConcurrentModificationException",
                         "nebis.idempotent.scope=public", "logging.level.org.apache.seata=warn")
                 .run();
         orders = context.getBean(Orders.class);
@@ -260,11 +297,13 @@ class GlobalTransactionTest {
     }
 
     @Test
-    void aJoinedMethodIsReplayedOnlyAfterTheCallersCommit() throws TransactionException {
+    void aJoinedMethodIsReplayedToOthersOnlyAfterTheCallersCommit() throws TransactionException {
         GlobalTransaction caller = begin();
         String xid = new TransactionTemplate(context.getBean(DataSourceTransactionManager.class))
                 .execute(status -> orders.placeLocally("joined"));
-        assertThatThrownBy(() -> orders.placeLocally("joined")).isInstanceOf(RepeatSubmitException.class);
+        assertThat(orders.placeLocally("joined")).isEqualTo(xid);
+        assertThatThrownBy(() -> elsewhere(() -> orders.placeLocally("joined")))
+                .hasCauseInstanceOf(RepeatSubmitException.class);
         assertThat(witnesses(xid)).isEqualTo(2);
         caller.commit();
         assertThat(eventually(() -> orders.placeLocally("joined"))).isEqualTo(xid);
@@ -346,7 +385,7 @@ class GlobalTransactionTest {
         assertThat(rows("no table")).isOne();
     }
 
-    private static GlobalTransaction begin() throws TransactionException {
+    static GlobalTransaction begin() throws TransactionException {
         GlobalTransaction transaction = GlobalTransactionContext.createNew();
         transaction.begin(600_000, "caller");
         return transaction;
@@ -364,11 +403,11 @@ class GlobalTransactionTest {
         return CompletableFuture.supplyAsync(call, task -> new Thread(task).start()).join();
     }
 
-    private static String eventually(Callable<String> call) {
+    static String eventually(Callable<String> call) {
         return await().atMost(PATIENCE).ignoreException(RepeatSubmitException.class).until(call, xid -> true);
     }
 
-    private static int rows(String name) {
+    static int rows(String name) {
         return PLAIN.queryForObject("SELECT count(*) FROM seata_orders WHERE name = ?", Integer.class, name);
     }
 
