@@ -379,7 +379,8 @@ constexpr auto changes_of_0_6 = std::to_array<DefaultChange>({
      .subject = "Spring: a failure without an effect, with steps, `marksEffectStart` or Seata",
      .level = DefaultChange::Level::operation,
      .before = "It may be replayed, and a corrected request may be a mismatch.",
-     .after = "It frees the key, also for a corrected request.",
+     .after = "It frees the key, also for a corrected request. A `suspend` function that returns a `Result` hides its "
+              "failures, so it stops the start.",
      .to_override = "`RejectedException`, `corrected-requests`"},
     {.flag = NEBIS_FLAG(limits_general_exception_rules),
      .subject = "Spring: the general `retryable-exceptions` or classifier, after a possible effect",

@@ -185,7 +185,7 @@ class OriginalDesignTest {
         app = App.start(List.of(Orders.class, Bookings.class, FailureLog.class, RetryArithmetic.class),
                 "spring.config.name=original-design", "spring.datasource.url=" + App.MYSQL,
                 "nebis.idempotent.defaults=0.6", "nebis.idempotent.effects=database",
-                "nebis.idempotent.failure-expression=#result.code != 200",
+                "nebis.idempotent.failure-expression=#result.code != 200", "nebis.idempotent.budget-millis=5s",
                 "nebis.idempotent.operations.designRestored.retryable-exceptions="
                         + DataAccessException.class.getName());
         startLog = output.getAll();

@@ -159,7 +159,7 @@ abstract class InsideCases {
         for (int i = 0; i < keys * copies; i++) {
             Transfers instance = instances.get(i % instances.size()).getBean(Transfers.class);
             String shared = key + i / copies;
-            receipts.add(threads.submit(() -> instance.send(shared, 1)));
+            receipts.add(threads.submit(() -> whenAvailable(() -> instance.send(shared, 1))));
         }
         for (int i = 0; i < receipts.size(); i++) {
             assertThat(receipts.get(i).get()).isEqualTo(receipts.get(i - i % copies).get());

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.checks;
 
-import io.nebis.jni.Behaviour;
 import io.nebis.spring.IdempotentContext;
 import io.nebis.spring.method.IdempotentMethod;
 import io.nebis.spring.method.MethodKind;
@@ -79,7 +78,7 @@ public final class SuspendChecks {
         }
         String problem = "Spring's proxy can turn the failed Result of a suspend function into a success; return the "
                 + "value itself, and use runCatching in the caller";
-        if (method.has(Behaviour.FREES_FAILURES_WITHOUT_EFFECT)) {
+        if (method.compat().writes().freesFailuresWithoutEffect()) {
             throw new IllegalArgumentException(problem);
         }
         LogFactory.getLog(SuspendChecks.class).warn("Operation '" + method.name() + "': " + problem);

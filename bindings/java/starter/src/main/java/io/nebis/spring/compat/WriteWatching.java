@@ -22,6 +22,9 @@ public record WriteWatching(Set<Behaviour> behaviours, boolean isDeclared) {
         if (holdsEffectsOutsideTransaction()) {
             effects.guardWrites();
         }
+        if (freesFailuresWithoutEffect()) {
+            effects.global().followOutcomes();
+        }
         return effects;
     }
 
@@ -44,6 +47,10 @@ public record WriteWatching(Set<Behaviour> behaviours, boolean isDeclared) {
 
     public boolean freesFailuresWithoutEffect() {
         return behaviours.contains(Behaviour.FREES_FAILURES_WITHOUT_EFFECT);
+    }
+
+    public boolean checksEffectsAfterGlobalRollback() {
+        return isDeclared && freesFailuresWithoutEffect();
     }
 
     public boolean marksWrites() {

@@ -356,7 +356,7 @@ final class RunningAttempt implements Execution, IdempotentContext, StepCaller, 
 
     @Override
     public void beforeKeyedCall(String destination) {
-        results.outsideEffects().beforeKeyedCall(destination);
+        results.outsideEffects().beforeKeyedCall(destination, effects != null && effects.global().addCall());
     }
 
     @Override

@@ -61,6 +61,8 @@ final class WatchedConnection implements InvocationHandler, Doubt.Session {
     /** The last statement, if it may have ended the transaction and the server has not been asked yet. */
     private ProcedureCall procedure;
     private boolean procedureFollowsWrite;
+    /** The global transaction whose rollback would undo the running statement, or null. */
+    private String globalId;
 
     private WatchedConnection(Connection target, Effects opener) {
         this.target = target;
@@ -233,6 +235,7 @@ final class WatchedConnection implements InvocationHandler, Doubt.Session {
     /** If it throws, the statement must not run. */
     void beforeStatement(Effects effects, SqlStatement sql, boolean autoCommit) throws SQLException {
         marks.beforeStatement(effects, sql, autoCommit);
+        globalId = GlobalWrites.undoing(sql, target);
     }
 
     /** Prepares for statements that may end the open transaction unseen. If it throws, they must not run. */
@@ -277,6 +280,7 @@ final class WatchedConnection implements InvocationHandler, Doubt.Session {
     void report(Effects effects, boolean autoCommit, Writes ending, Doubt doubt) {
         user = Thread.currentThread();
         Effects.Write write = autoCommit ? effects.wrote(doubt == null) : open.add(effects, doubt == null);
+        write.belongsTo(globalId);
         if (autoCommit) {
             write.end(ending);
         }
@@ -317,6 +321,11 @@ final class WatchedConnection implements InvocationHandler, Doubt.Session {
             url = "";
             dialect = SqlDialect.OTHER;
         }
+    }
+
+    static Connection targetOf(Connection connection) {
+        return Proxy.isProxyClass(connection.getClass())
+                && Proxy.getInvocationHandler(connection) instanceof WatchedConnection own ? own.target : connection;
     }
 
     private static Object proxy(Object target, InvocationHandler handler) {

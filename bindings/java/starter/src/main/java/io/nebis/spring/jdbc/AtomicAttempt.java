@@ -172,7 +172,7 @@ final class AtomicAttempt {
 
     /** A retry after a rollback or a crash must not repeat what another transaction of the method has committed. */
     private Object proceed(MethodInvocation invocation) throws Throwable {
-        if (!declared || !execution.method().has(Behaviour.HOLDS_EFFECTS_OUTSIDE_TRANSACTION)) {
+        if (!declared || !execution.method().compat().writes().holdsEffectsOutsideTransaction()) {
             return invocation.proceed();
         }
         Effects effects = execution.effects().orElseThrow();
