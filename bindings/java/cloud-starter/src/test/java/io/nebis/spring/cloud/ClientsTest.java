@@ -26,10 +26,13 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.SpringApplication;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.boot.web.client.RestTemplateBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.http.HttpHeaders;
@@ -141,6 +144,14 @@ class ClientsTest {
                     .hasMessageContaining(failure);
         }
         assertThat(Bank.keyPattern()).isEqualTo("aa");
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void aRefusedCallIsLoggedBecauseAFallbackMayHideIt(CapturedOutput output) {
+        work = () -> catchThrowable(() -> Kind.REST.pay("tea"));
+        orders().strict(order);
+        assertThat(output.getAll()).containsPattern("The call was not sent: .*strict.*the service bank");
     }
 
     @Test

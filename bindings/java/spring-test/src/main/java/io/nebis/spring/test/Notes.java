@@ -2,6 +2,7 @@
 package io.nebis.spring.test;
 
 import io.nebis.jni.NativeEngine;
+import io.nebis.spring.boot.EngineJson;
 import io.nebis.spring.effects.DeclaredEffects;
 import io.nebis.spring.method.IdempotentMethod;
 import java.util.LinkedHashSet;

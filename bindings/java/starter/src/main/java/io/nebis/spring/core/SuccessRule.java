@@ -56,7 +56,8 @@ final class SuccessRule {
                 && (!policy.steps().isEmpty() || method.annotation().marksEffectStart());
         if (isOwn && !applies && !canFailWithoutEffect) {
             throw new IllegalArgumentException("failureExpression is only for a method with effects = \"database\" "
-                    + "that is no step; remove it, and call markNotExecuted() before you return a failure");
+                    + "that is no step, or, with defaults 0.6, one with steps or marksEffectStart; remove it, and call "
+                    + "markNotExecuted() before you return a failure");
         }
         String text = applies || canFailWithoutEffect ? policy.requested(FailureExpression.SETTING) : null;
         FailureExpression parsed = text == null || FailureExpression.NONE.equalsIgnoreCase(text.strip()) ? null
