@@ -238,7 +238,7 @@ class OriginalDesignTest {
         post(path, 1);
         assertThat(CHARGES).hasValue(charges);
         if ("/older".equals(path)) {
-            assertThat(app.bean(NativeEngine.class).metrics()).containsPattern("limits_general_exception_rules.* [12]");
+            assertThat(app.bean(NativeEngine.class).metrics()).containsPattern("limits_general_exception_rules.* [24]");
         }
     }
 

@@ -167,7 +167,8 @@ final class Judge {
             case DOUBLED -> remedyForDouble(doubled(one.effects()).get(0), one);
             case LOST -> remedyForLoss(missing(one.effects()).get(0), one);
             case STUCK -> one.retries().last().needsOperator() ? "Only a part of the effects is done, so an operator "
-                    + "can neither confirm nor repeat the request. Use one transaction, or steps." : "";
+                    + "can neither confirm nor repeat the request. Use one transaction, or steps. An effect outside "
+                    + "the database needs effects = \"external\"." : "";
             case LOCKED -> "The dead attempt still held " + one.heldLock() + ". A real kill frees a Java lock, but "
                     + "nothing in Redis or a table. For a Java lock, add allowJavaLocks().";
             case OPERATOR -> "The outcome stays unknown until an operator or an outcomeResolver settles it.";
@@ -190,6 +191,11 @@ final class Judge {
     }
 
     private String remedyForLoss(String name, Scenarios.Interruption one) {
+        if (one.atDeath() == null && one.effects().nonZero().isEmpty() && one.retries().first().isReplay()
+                && !Reply.of(one.attempt()).isFailure() && one.point().isInDatabaseMethod()) {
+            return "After the failure, the method returns a value that counts as a success. Let the exception out, or "
+                    + "make failure-expression true for that value.";
+        }
         boolean diedAfterRecord = one.faults().size() == 1 && one.atDeath() != null
                 && one.point().kind() == Point.Kind.AFTER_SQL && one.retries().first().isReplay();
         return causeOf(name).filter(cause -> diedAfterRecord && cause.isInDatabaseMethod())

@@ -48,6 +48,14 @@ final class Notes {
         }
     }
 
+    /** Nothing is doubled under this key, but a client that believes the answer sends the request with a new one. */
+    void warnOfFalseFailures(Counts clean, List<Scenarios.Interruption> interruptions) {
+        interruptions.stream().filter(one -> one.effects().equals(clean) && !clean.nonZero().isEmpty())
+                .filter(one -> one.retries().last().isReplay() && one.retries().last().isFailure()).findFirst()
+                .ifPresent(one -> lines.add("Warning: after \"" + one.faults().get(0) + "\" at " + one.point().line()
+                        + ", every effect is done, but a failure is replayed. The client may try a new key."));
+    }
+
     private void describe(IdempotentMethod method, List<Point> points) {
         Set<Point.Kind> seen = points.stream().filter(point -> point.owner() == method).map(Point::kind)
                 .collect(Collectors.toSet());

@@ -144,7 +144,7 @@ final class ProbedConnection implements MethodInterceptor {
         }
         if (isPostgres()) {
             tryQuery("SELECT 1 / 0"); // any error aborts the transaction
-            return new SQLException(Probes.INJECTED, "55P03");
+            return new SQLException(Probes.INJECTED, "40P01"); // a deadlock, which retry loops catch
         }
         rollBack(); // a deadlock
         return new SQLTransactionRollbackException(Probes.INJECTED, "40001", 40001);

@@ -61,6 +61,7 @@ final class Scenarios {
                 judge.learnFrom(interruptions);
                 interruptions.stream().map(judge::interrupted).forEach(rows::add);
                 Evidence.checkCountersMove(clean, interruptions);
+                notes.warnOfFalseFailures(clean, interruptions);
                 checkStillWorks();
             } else {
                 notes.notTried("failures and deaths, because the request already goes wrong without them");

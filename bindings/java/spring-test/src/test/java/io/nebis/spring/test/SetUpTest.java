@@ -13,6 +13,7 @@ import io.nebis.spring.core.IdempotentConfiguration;
 import io.nebis.spring.jdbc.LocalTransactionConfiguration;
 import io.nebis.spring.test.CrashReport.Verdict;
 import javax.sql.DataSource;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.beans.factory.annotation.Autowired;
@@ -21,6 +22,8 @@ import org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration;
 import org.springframework.boot.autoconfigure.jdbc.DataSourceTransactionManagerAutoConfiguration;
 import org.springframework.boot.autoconfigure.jdbc.JdbcTemplateAutoConfiguration;
 import org.springframework.boot.autoconfigure.transaction.TransactionAutoConfiguration;
+import org.springframework.boot.logging.LogLevel;
+import org.springframework.boot.logging.LoggingSystem;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
@@ -30,6 +33,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 
 /** An application with the oldest defaults, whose connections Nebis does not watch, and a pool of one. */
 class SetUpTest {
+    private final LoggingSystem logging = LoggingSystem.get(getClass().getClassLoader());
     private final ApplicationContextRunner application = new ApplicationContextRunner()
             .withConfiguration(AutoConfigurations.of(DataSourceAutoConfiguration.class,
                     JdbcTemplateAutoConfiguration.class, DataSourceTransactionManagerAutoConfiguration.class,
@@ -68,9 +72,15 @@ class SetUpTest {
     @AutoConfigureCrashTest(calls = Ledger.class)
     static class NamesProtectedBean { }
 
+    @AfterEach
+    void resetLogging() {
+        logging.setLogLevel("io.nebis", null);
+    }
+
     @Test
     @ExtendWith(OutputCaptureExtension.class)
     void anUndeclaredMethodHasPointsTooAndGetsOneWarning(CapturedOutput log) {
+        logging.setLogLevel("io.nebis", LogLevel.WARN); // another test's application may have turned logging off
         application.withUserConfiguration(Plain.class).run(context -> {
             JdbcTemplate jdbc = context.getBean(JdbcTemplate.class);
             jdbc.execute("CREATE TABLE ledger (cents INT)");

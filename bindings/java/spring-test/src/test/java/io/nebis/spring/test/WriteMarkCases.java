@@ -20,6 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.dao.ConcurrencyFailureException;
 import org.springframework.transaction.support.TransactionTemplate;
 import org.springframework.util.Assert;
 
@@ -106,6 +107,29 @@ abstract class WriteMarkCases extends ShopCases {
                         IdempotentContext.current().withoutEffect(this::write));
             }
         })).isFalse();
+    }
+
+    @Test
+    void anInjectedLockConflictReachesTheCatchOfARetryLoop() {
+        Services.BODY.set(unused -> {
+            try {
+                write();
+            } catch (ConcurrencyFailureException swallowed) {
+                assertThat(swallowed).hasMessageContaining(Probes.INJECTED);
+            }
+        });
+        assertThat(counting(crashTest.of(services::runWithoutTransaction), "points").run().toString())
+                .contains("LOST: After the failure, the method returns a value that counts as a success");
+    }
+
+    @Test
+    void aFailureThatIsReplayedAfterAllEffectsDrawsAWarning() {
+        Services.BODY.set(unused -> {
+            write();
+            services.audit(order);
+        });
+        assertThat(counting(crashTest.of(services::runWithoutTransaction), "points").run().notes())
+                .anyMatch(note -> note.contains("every effect is done, but a failure is replayed"));
     }
 
     @Test
