@@ -24,7 +24,7 @@ protected:
             server_.either("{url: 'postgres://app@" + address + "/postgres'",
                            "{url: 'mysql://nebis:app-secret@" + address + "/app', require-durable-commits: false") +
                 ", create-schema: true, connect-timeout-millis: 10000}");
-        nebis_operation* const pay = program_->add();
+        nebis_operation* const pay = program_->add({}, "markedPay");  // other suites keep "pay" in another table
         server_.session()->run("DELETE FROM marks");
         return pay;
     }
@@ -61,7 +61,7 @@ TEST_P(CWriteMarks, a_reported_unknown_outcome_stays_held) {
 
 TEST_P(CWriteMarks, on_unknown_retry_keeps_its_meaning) {
     open();
-    nebis_operation* const send = program_->add({"on-unknown=retry"}, "send");
+    nebis_operation* const send = program_->add({"on-unknown=retry"}, "markedSend");
     const Call dead = begin_marking(send, "1");
     must(nebis_mark_write(dead.get()));
     must(nebis_simulate_crash(dead.get()));

@@ -122,12 +122,14 @@ class ClientsTest {
 
     @ParameterizedTest
     @EnumSource
-    void aDatabaseMethodMayOnlyRead(Kind client) {
+    @ExtendWith(OutputCaptureExtension.class)
+    void aDatabaseMethodMayOnlyRead(Kind client, CapturedOutput output) {
         for (Map<String, String> headers : List.of(Map.<String, String>of(), Map.of(Call.KEY, "mine"))) {
             work = () -> client.pay("tea", headers);
             assertThatThrownBy(() -> orders().strict(order)).isInstanceOf(IllegalStateException.class)
                     .hasMessageContainingAll("the service bank", "@IdempotentStep", "OutgoingCalls.READ");
         }
+        assertThat(output.getAll()).containsPattern("The call was not sent: .*strict.*the service bank");
         assertThat(Bank.SEEN).isEmpty();
         work = () -> client.pay("tea", READ);
         orders().strict(order);
@@ -144,14 +146,6 @@ class ClientsTest {
                     .hasMessageContaining(failure);
         }
         assertThat(Bank.keyPattern()).isEqualTo("aa");
-    }
-
-    @Test
-    @ExtendWith(OutputCaptureExtension.class)
-    void aRefusedCallIsLoggedBecauseAFallbackMayHideIt(CapturedOutput output) {
-        work = () -> catchThrowable(() -> Kind.REST.pay("tea"));
-        orders().strict(order);
-        assertThat(output.getAll()).containsPattern("The call was not sent: .*strict.*the service bank");
     }
 
     @Test
