@@ -9,7 +9,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLRecoverableException;
 import java.sql.SQLTransactionRollbackException;
-import java.sql.SQLTransientException;
 import java.sql.Statement;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -140,7 +139,8 @@ final class ProbedConnection implements MethodInterceptor {
     /** Leaves the transaction as the real error would, because the application may catch it and go on. */
     private SQLException lockConflict() throws SQLException {
         if (isMysql()) {
-            return new SQLTransientException(Probes.INJECTED, "HY000", 1205); // a timeout undoes only its statement
+            // A timeout undoes only its statement, although Connector/J reports it with this type.
+            return new SQLTransactionRollbackException(Probes.INJECTED, "40001", 1205);
         }
         if (isPostgres()) {
             tryQuery("SELECT 1 / 0"); // any error aborts the transaction
