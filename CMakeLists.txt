@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(Nebis VERSION 0.5.0 LANGUAGES CXX
+project(Nebis VERSION 0.6.0 LANGUAGES CXX
         DESCRIPTION "Makes requests idempotent: one key, one effect, one answer")
 
 include(GNUInstallDirs)
