@@ -3,7 +3,7 @@
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from previous_release import SCALES, VERSION
+from previous_release import VERSION
 from results import BenchError, Figure, Results, figures_of
 
 MARGIN = 0.2
@@ -29,7 +29,7 @@ def judge(figure: Figure, previous_figures: dict[str, Figure]) -> Verdict:
         raise BenchError(f"{name} is guarded, but release {VERSION} does not measure it")
     previous = previous_figures[name]["value"]
     more_is_better = figure["sense"] == "at least"
-    limit = previous * SCALES.get(name, 1) * (1 - MARGIN if more_is_better else 1 + MARGIN)
+    limit = previous * (1 - MARGIN if more_is_better else 1 + MARGIN)
     return Verdict(name, value, previous, limit, ok=value >= limit if more_is_better else value <= limit)
 
 

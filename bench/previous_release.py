@@ -8,12 +8,9 @@ from pathlib import Path
 
 from results import BenchError
 
-VERSION = "0.4.0"
-COMMIT = "6e9d0594"
-DEFAULTS = "0.4"
-# Factors for that release's figures, where the work has changed on purpose.
-# A request with three steps had 8 commits, and has 11 with its journal, so the rates are compared for each commit.
-SCALES = {"steps-to-separate-calls": 8 / 11}
+VERSION = "0.5.0"
+COMMIT = "70dbded0"
+DEFAULTS = "0.5"
 
 ROOT = Path(__file__).resolve().parents[1]
 TREE = ROOT / f"build/previous-{COMMIT}"  # shared with tests/compat/mixed-fleet

@@ -43,10 +43,6 @@ class Guards(unittest.TestCase):
     def test_an_unguarded_figure_does_not_run_the_previous_release(self) -> None:
         self.assertTrue(self.passes([1], [], guarded=False))
 
-    def test_steps_are_compared_for_each_commit(self) -> None:
-        self.assertTrue(self.passes([8], [11], name="steps-to-separate-calls"))
-        self.assertFalse(self.passes([6] * 3, [11] * 3, name="steps-to-separate-calls"))
-
     def test_a_guarded_figure_that_the_previous_release_lacks_is_an_error(self) -> None:
         with self.assertRaisesRegex(BenchError, "rate is guarded"):
             guards.check(results(1), lambda: results(1), lambda: results(1, name="other"))

@@ -20,13 +20,20 @@ nebis:
   idempotent:
     defaults: "0.6"
     effects: database
+    failure-expression: none
     datasources:
       primary:
         create-schema: true
     locks:
       in-process:
         driver: local
+      cache:
+        url: ${spring.data.redis.url}
+        cache-only: true
     operations:
+      withRedis:
+        local-cache-millis: 0
+        lock-name: cache
       withoutRedis:
         local-cache-millis: 0
         lock-name: in-process

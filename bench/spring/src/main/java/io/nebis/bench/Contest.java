@@ -49,13 +49,14 @@ final class Contest {
         contestants.put("fresh-one-commit-bridge", fresh(bridged::oneCommit));
         contestants.put("http-by-hand", fresh(new HttpOrders(port, "/by-hand")));
         contestants.put("http", fresh(new HttpOrders(port, "/starter")));
+        contestants.put("http-layered", fresh(new HttpOrders(port, "/layered")));
         contestants.put("http-virtual-by-hand", fresh(new HttpOrders(virtualPort, "/by-hand")));
         contestants.put("http-virtual", fresh(new HttpOrders(virtualPort, "/starter")));
         contestants.put("mixed-by-hand", mixed(orders::byHand));
         contestants.put("mixed", mixed(orders::starterUncached));
         contestants.put("duplicates-by-hand", duplicates(orders::byHand));
         contestants.put("duplicates", duplicates(orders::starter));
-        contestants.put("duplicates-uncached", duplicates(orders::starterUncached));
+        contestants.put("duplicates-uncached", duplicates(orders::starterWithRedis));
         contestants.put("duplicates-without-redis", duplicates(orders::starterWithoutRedis));
         return contestants;
     }

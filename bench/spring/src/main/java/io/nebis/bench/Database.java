@@ -6,6 +6,7 @@ import java.util.Locale;
 
 /** A database of tools/servers, and the benchmark's own tables in it. */
 enum Database {
+    MYSQL("jdbc:mysql://%s/app?sslMode=DISABLED&allowPublicKeyRetrieval=true", "BIGINT AUTO_INCREMENT"),
     MARIADB("jdbc:mariadb://%s/app", "BIGINT AUTO_INCREMENT"),
     POSTGRES("jdbc:postgresql://%s/postgres", "BIGINT GENERATED ALWAYS AS IDENTITY");
 

@@ -9,7 +9,7 @@ import java.util.List;
 /** The command line. {@code json} is null if the results are not saved. No contestants means all. */
 record Options(List<Database> databases, int rounds, boolean quick, List<String> settings, String json,
                List<String> contestants) {
-    static final String USAGE = "options: [--only mariadb|postgres] [--contestants NAME,...] [--rounds 1..100] "
+    static final String USAGE = "options: [--only mysql,mariadb,postgres] [--contestants NAME,...] [--rounds 1..100] "
             + "[--guarded] [--quick] [--set PROPERTY=VALUE]... [--json FILE]";
 
     static Options parse(List<String> arguments) {
@@ -23,7 +23,8 @@ record Options(List<Database> databases, int rounds, boolean quick, List<String>
             String option = words.next();
             switch (option) {
                 case "--quick", "--guarded" -> { }
-                case "--only" -> databases = List.of(database(value(option, words)));
+                case "--only" -> databases =
+                        Arrays.stream(value(option, words).split(",")).map(Options::database).toList();
                 case "--contestants" -> contestants = List.of(value(option, words).split(","));
                 case "--rounds" -> rounds = rounds(value(option, words));
                 case "--set" -> settings.add(value(option, words));

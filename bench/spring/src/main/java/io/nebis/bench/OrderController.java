@@ -32,4 +32,11 @@ public class OrderController {
     public Receipt starter(@RequestBody Order order) {
         return orders.unprotected(order);
     }
+
+    /** The usual layout: only the service is transactional. */
+    @PostMapping("/layered")
+    @Idempotent(bizType = "layered", keyFromHeader = "Idempotency-Key", effects = "database")
+    public Receipt layered(@RequestBody Order order) {
+        return orders.unprotected(order);
+    }
 }

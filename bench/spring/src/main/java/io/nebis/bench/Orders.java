@@ -42,10 +42,17 @@ public class Orders {
         return insert(order);
     }
 
-    /** The configuration turns this operation's local cache off, so Redis answers its duplicates. */
+    /** The configuration turns this operation's local cache off. */
     @Idempotent(bizType = "uncached", keyExpression = "#order.number")
     @Transactional
     public Receipt starterUncached(Order order) {
+        return insert(order);
+    }
+
+    /** It has no local cache and names Redis as its cache, so Redis answers its duplicates. */
+    @Idempotent(bizType = "withRedis", keyExpression = "#order.number")
+    @Transactional
+    public Receipt starterWithRedis(Order order) {
         return insert(order);
     }
 

@@ -23,7 +23,6 @@ final class Report {
         }
     }
 
-    private static final double REMOTE_ADDED_AIM = 0.6;
     private static final Ratio OF_DATABASES =
             new Ratio("duplicates-mariadb-to-postgres", "duplicates-without-redis", null, false, 0.7);
 
@@ -32,15 +31,18 @@ final class Report {
     private final List<Map<String, Object>> medians = new ArrayList<>();
 
     private static List<Ratio> ratios(Database database) {
+        double freshAim = database == Database.POSTGRES ? 1.5 : 1.7;
         return List.of(
-                Ratio.toHand("fresh", "fresh", true, database == Database.MARIADB ? 1.4 : 1.5),
+                Ratio.toHand("fresh", "fresh", true, freshAim),
                 Ratio.toHand("fresh-bridge", "fresh", false, 1),
                 new Ratio("fresh-one-commit-to-default", "fresh-one-commit", "fresh", false, 1.1),
                 Ratio.toHand("http", "http", false, 1.2),
+                Ratio.toHand("http-layered", "http", false, 1),
                 Ratio.toHand("http-virtual", "http-virtual", false, 1.1),
-                Ratio.toHand("mixed", "mixed", true, 1.7),
+                Ratio.toHand("mixed", "mixed", true, freshAim),
                 Ratio.toHand("duplicates", "duplicates", true, 6),
-                Ratio.toHand("duplicates-uncached", "duplicates", true, 1.2));
+                Ratio.toHand("duplicates-uncached", "duplicates", true, 1.2),
+                Ratio.toHand("duplicates-without-redis", "duplicates", false, 0.5));
     }
 
     static List<String> guardedContestants() {
@@ -79,7 +81,7 @@ final class Report {
         addMedian(prefix + "remote-added", "ms", remote.starter());
         addMedian(prefix + "by-hand-remote-added", "ms", remote.byHand());
         addAim(prefix + "remote-added-to-hand", divide(remote.starter(), remote.byHand()), Sense.AT_MOST,
-                REMOTE_ADDED_AIM, false);
+                database == Database.POSTGRES ? 0.4 : 0.5, false);
     }
 
     void save(File file, boolean quick) throws IOException {
