@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <limits>
 #include <numeric>
+#include <optional>
 #include <utility>
 
 // Begins avoid lock waits. A key that has a row is never inserted, because an INSERT would wait for a session that is
@@ -128,8 +129,12 @@ Result<void> Session::begin_one(std::span<const BeginRequest> in, Begun out, Dea
     const BeginRequest& one = in.front();
     const std::size_t which[] = {0};
     Script script;
-    open_look(script, in, which);
-    const auto found = script.sql(quoted_).sql(" WHERE trace_id=").bytes(one.trace_id).close();
+    // The look is a fifth of the server's work for a new key, and saves a repeat one round trip.
+    std::optional<std::size_t> found;
+    if (looks_first_ > 0) {
+        open_look(script, in, which);
+        found = script.sql(quoted_).sql(" WHERE trace_id=").bytes(one.trace_id).close();
+    }
     write_open(script);
     write_clock(script);
     write_key_locks(script, table_, in);
@@ -140,24 +145,30 @@ Result<void> Session::begin_one(std::span<const BeginRequest> in, Begun out, Dea
     CommitLocks().add(in).write_commit(script);
     const auto answers = run(script, deadline);
     if (!answers) return answers.error();
-    const Answer &rows = (*answers)[found], &clock = (*answers)[facts];
-    if (clock.number(0, 2) == 1)
+    const Answer& clock = (*answers)[facts];
+    const bool inserted = clock.number(0, 2) == 1;
+    note_repeats(!inserted);
+    if (inserted)
         settle_new(in, clock, out);
-    else if (rows.size() == 0)
-        look_at(in, which, out, deadline);  // another session has inserted the key, or is inserting it
+    else if (found && (*answers)[*found].size() > 0)
+        settle_seen(in, which, (*answers)[*found], clock.number(0, 0), out, deadline);
     else
-        settle_seen(in, which, rows, clock.number(0, 0), out, deadline);
+        look_at(in, which, out, deadline);
     return {};
+}
+
+void Session::note_repeats(bool had_repeat) noexcept {
+    if (had_repeat)
+        looks_first_ = looks_after_a_repeat;
+    else if (looks_first_ > 0)
+        --looks_first_;
 }
 
 void Session::look_then_insert(std::span<const BeginRequest> in, Begun out, Deadline deadline, const Insert& insert) {
     std::vector<std::size_t> all(in.size());
     std::iota(all.begin(), all.end(), 0);
     const std::vector<std::size_t> missing = look_at(in, all, out, deadline);
-    if (missing.size() < in.size())
-        looks_first_ = looks_after_a_repeat;
-    else if (looks_first_ > 0)
-        --looks_first_;
+    note_repeats(missing.size() < in.size());
     std::vector<BeginRequest> fresh;
     fresh.reserve(missing.size());
     for (const auto i : missing) fresh.push_back(in[i]);

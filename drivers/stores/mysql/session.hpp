@@ -60,8 +60,9 @@ private:
     /// Inserts all rows if every key is free. Otherwise the script fails with an `is_guard` error.
     void write_new(Script& script, std::span<const BeginRequest> in) const;
     void begin_batch(std::span<const BeginRequest> in, Begun out, Deadline deadline);
-    /// Reads or inserts a single key in one round trip.
+    /// Inserts a single key in one round trip. While repeats keep coming, that trip also reads its row.
     Result<void> begin_one(std::span<const BeginRequest> in, Begun out, Deadline deadline);
+    void note_repeats(bool had_repeat) noexcept;
     void retry_without_bodies(std::span<const BeginRequest> in, Begun out, Deadline deadline);
     Result<void> insert_all(std::span<const BeginRequest> in, Begun out, Deadline deadline);
     /// Continues after `insert_all` has failed.
