@@ -203,7 +203,7 @@ constexpr auto changes_of_0_3 = std::to_array<DefaultChange>({
      .subject = "Spring: a failure that committed nothing",
      .level = DefaultChange::Level::operation,
      .before = "An unlisted exception blocks the key, and a returned failure is replayed.",
-     .after = "[A retry runs](../guide/spring-undeclared.md#failures), even after an effect outside the database.",
+     .after = "[A retry runs](upgrade-older.md#failures-of-undeclared-methods), even after an effect outside the database.",
      .to_override = "`mode: execute`"},
     {.flag = NEBIS_FLAG(holds_unknown_after_rollback),
      .subject = "Spring and C: an unknown outcome in the program's own transaction",
@@ -264,7 +264,7 @@ constexpr auto changes_of_0_3 = std::to_array<DefaultChange>({
      .subject = "Spring: aspects without an order",
      .level = DefaultChange::Level::operation,
      .before = "Only those with a name such as `PermissionAspect` run before a replay.",
-     .after = "[All of them do](../guide/spring-undeclared.md#repeats-and-refusals).",
+     .after = "[All of them do](upgrade-older.md#repeats-of-undeclared-methods).",
      .to_override = "`@Order(2000)`"},
 });
 
@@ -305,7 +305,7 @@ constexpr auto changes_of_0_4 = std::to_array<DefaultChange>({
      .subject = "Spring: a method with only `mode` or `window`",
      .level = DefaultChange::Level::operation,
      .before =
-         "It has the [earlier rules](../guide/spring-undeclared.md#repeats-and-refusals) for repeats and refusals.",
+         "It has the [earlier rules](upgrade-older.md#repeats-of-undeclared-methods) for repeats and refusals.",
      .after = "It has those of a method that declares its effects.",
      .to_override = "the operation's `defaults`"},
     {.flag = NEBIS_FLAG(requires_store_choice),
@@ -415,6 +415,12 @@ constexpr auto changes_of_0_6 = std::to_array<DefaultChange>({
      .before = "It frees the key, so a retry can repeat the effect.",
      .after = "The key stays taken. Start-up names the methods that lose the list.",
      .to_override = "the operation's `retryable-exceptions` or `exception-classifier`"},
+    {.flag = NEBIS_FLAG(skips_redis_for_transactions),
+     .subject = "Spring: a `@Transactional` method, if the starter finds Redis by itself",
+     .level = DefaultChange::Level::instance,
+     .before = "Redis caches its responses.",
+     .after = "It [skips Redis](../guide/locks.md#redis-as-a-cache-only). The database answers late duplicates.",
+     .to_override = "`lock.cache-only: true`"},
 });
 static_assert(changes_of_0_6.size() <= 8, "each row is a behaviour that must be tested both ways for good");
 

@@ -506,7 +506,7 @@ std::map<std::string, std::string> process_environment() {
 }
 
 Result<Settings> load(const std::string& path, const LoadOptions& options) {
-    // A Spring Boot service's configuration; see docs/guide/records.md.
+    // A Spring Boot service's configuration; see docs/operate/records.md.
     if (constexpr std::string_view prefix = "spring:"; path.starts_with(prefix)) {
         LoadOptions for_java = options;
         for_java.foreign_exceptions = true;

@@ -113,7 +113,7 @@ that is in the file may be written in upper case. Any other name is used exactly
 
 **The file** may be the application's own, such as an `application.yml`. Nebis reads `nebis: idempotent:` or `forgeadmin: idempotent:`, and
 ignores all other top-level keys and their placeholders. A misspelling of `nebis` or `idempotent` is an error. If the file has several YAML
-documents, only one may contain the settings; only the [operator commands](../guide/records.md#a-spring-boot-service) evaluate Spring profiles.
+documents, only one may contain the settings; only the [operator commands](../operate/records.md#a-spring-boot-service) evaluate Spring profiles.
 Keys may be dotted: `lock-renew.enabled: false`.
 
 **YAML**: the file must be UTF-8 and at most 1 MiB. A byte order mark and CRLF are accepted. In the settings, the following are reported as errors

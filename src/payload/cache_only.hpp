@@ -10,11 +10,15 @@
 /// the owner's ticket. A purge deletes the ticket, so a response that was read before it cannot be cached after it.
 namespace nebis::payload {
 
+/// What the requests of an operation ask of its gate.
+enum class GateUse { lock_and_cache, cache, nothing };
+
 /// A Gate can optionally implement this.
 class CacheOnlyGate {
 public:
     virtual ~CacheOnlyGate() = default;
-    virtual bool offers_cache_only() const noexcept = 0;
+    /// For operations that are safe without a lock.
+    virtual GateUse use_without_lock() const noexcept = 0;
 };
 
 /// The sessions of such a gate implement this.
@@ -25,9 +29,9 @@ public:
     virtual GateSession& without_locks() = 0;
 };
 
-inline bool offers_cache_only(const Gate& gate) noexcept {
+inline GateUse use_without_lock(const Gate& gate) noexcept {
     const auto* const cache = dynamic_cast<const CacheOnlyGate*>(&gate);
-    return cache && cache->offers_cache_only();
+    return cache ? cache->use_without_lock() : GateUse::lock_and_cache;
 }
 
 /// Returns `session` itself if it always locks.

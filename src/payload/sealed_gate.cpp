@@ -89,7 +89,7 @@ public:
 
     std::string_view name() const noexcept override { return inner_->name(); }
     GateTraits traits() const noexcept override { return inner_->traits(); }
-    bool offers_cache_only() const noexcept override { return payload::offers_cache_only(*inner_); }
+    GateUse use_without_lock() const noexcept override { return payload::use_without_lock(*inner_); }
     Result<std::unique_ptr<GateSession>> open(Deadline deadline) override {
         auto session = inner_->open(deadline);
         if (!session) return session;

@@ -59,7 +59,10 @@ public:
         traits.keeps_others_out = usage_.v1_compat;
         return traits;
     }
-    bool offers_cache_only() const noexcept override { return usage_.cache_only; }
+    payload::GateUse use_without_lock() const noexcept override {
+        if (usage_.skip_atomic) return payload::GateUse::nothing;
+        return usage_.cache_only ? payload::GateUse::cache : payload::GateUse::lock_and_cache;
+    }
 
     Result<std::unique_ptr<GateSession>> open(Deadline deadline) override {
         try {
@@ -228,7 +231,9 @@ Result<std::shared_ptr<Gate>> gate(Options options) {
     auto servers = ServerTopology::make(options);
     if (!servers) return std::move(servers).error();
     Usage usage{std::move(options.key_prefix), options.results, options.wake, options.v1_compat};
-    usage.cache_only = options.cache_only && options.results && !options.v1_compat;
+    const bool may_omit_lock = options.results && !options.v1_compat;
+    usage.cache_only = options.cache_only && may_omit_lock;
+    usage.skip_atomic = options.skip_atomic && may_omit_lock;
     usage.cluster = options.topology == Topology::cluster;
     return std::shared_ptr<Gate>(std::make_shared<RedisGate>(*std::move(servers), std::move(usage)));
 }

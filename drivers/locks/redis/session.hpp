@@ -17,6 +17,7 @@ struct Usage {
     bool wake = true;
     bool v1_compat = false;   ///< see v1_compat.hpp
     bool cache_only = false;  ///< see payload/cache_only.hpp
+    bool skip_atomic = false;
     bool cluster = false;
 };
 

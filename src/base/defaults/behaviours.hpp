@@ -79,6 +79,7 @@ struct Behaviours {
     bool refuses_keyless_repeats = false;
     bool passes_exceptions_to_server = false;
     bool limits_general_exception_rules = false;
+    bool skips_redis_for_transactions = false;
 };
 
 using BehaviourFlag = bool Behaviours::*;

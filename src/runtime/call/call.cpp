@@ -201,7 +201,7 @@ Call::Next Call::first_step() {
     if (engine.drain.closed() && !is_step)
         return refuse(Error(ErrorKind::unavailable, "the engine is shutting down"), Outcome::unavailable);
     if (!ctx_.enforced()) return make_event(Event::Kind::start);
-    if (const std::string& table_id = ctx_.operation->table_id; !table_id.empty())
+    if (const std::string& table_id = ctx_.operation->table_id; ctx_.rules().gate && !table_id.empty())
         ctx_.execution.lock_name = identify::make_lock_name(table_id, ctx_.execution.trace_id);
     if (ctx_.store().store()->waits_for_this_thread())
         return refuse(

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/context/operation_state.hpp"
 
-#include "payload/cache_only.hpp"
 #include "runtime/backend/gate_client.hpp"
+#include "runtime/context/gate_use.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -18,18 +18,13 @@ protocol::Millis margin_of(protocol::Millis lease) {
     return std::max<protocol::Millis>(1, std::min(longest_margin, lease / 10));
 }
 
-/// A committed claim keeps duplicates away from a transaction as well as a lock does.
-bool needs_lock(const config::OperationSettings& settings) {
-    const bool commits_claim = settings.mode == Mode::atomic && settings.claim != Claim::inside;
-    return !commits_claim || !settings.fail_open || settings.profile == Profile::article;
-}
-
 protocol::Rules rules_of(const config::OperationSettings& settings, const GateClient* gate) {
     protocol::Rules rules;
     rules.mode = settings.mode;
     rules.claim_inside = settings.mode == Mode::atomic && settings.claim == Claim::inside;
-    rules.gate = gate != nullptr;
-    rules.cache_only = gate && payload::offers_cache_only(*gate->gate()) && !needs_lock(settings);
+    const payload::GateUse use = gate_use(settings, gate);
+    rules.gate = use != payload::GateUse::nothing;
+    rules.cache_only = use == payload::GateUse::cache;
     rules.fail_open = settings.fail_open;
     rules.allow_unprotected = settings.on_store_failure == OnStoreFailure::allow;
     rules.wait_for_answer = settings.on_duplicate == OnDuplicate::wait;

@@ -2,6 +2,7 @@
 #include "runtime/engine/operation_registry.hpp"
 
 #include "config/input/value_spellings.hpp"
+#include "runtime/context/gate_use.hpp"
 #include "runtime/engine/earlier_records.hpp"
 #include "runtime/engine/extension_lookup.hpp"
 #include "runtime/engine/fleet_checks.hpp"
@@ -220,7 +221,8 @@ Result<std::shared_ptr<OperationState>> OperationRegistry::build(const config::S
         if (auto error = check_key_names(global, policy, *identifier, handler->arguments)) return *std::move(error);
     auto redact = identify::NoiseFilter::make(settings->redact);
     if (!redact) return std::move(redact).error();
-    auto shards = backends_.shards(*settings, gate->get());
+    const bool skips_gate = gate_use(*settings, gate->get()) == payload::GateUse::nothing;
+    auto shards = backends_.shards(*settings, skips_gate ? nullptr : gate->get());
     if (!shards) return std::move(shards).error();
     if (handler)
         if (auto error = check_runner(global, *settings, *shards, handler->runner)) return *std::move(error);

@@ -8,7 +8,8 @@ nebis_test(redis_test
 nebis_test_suites(redis_test SUITES RedisCluster LABELS integration kill TIMEOUT 180)
 nebis_test_suites(redis_test SUITES FloodRedis LABELS integration TIMEOUT 120)
 nebis_compile_alone(cluster_redis_test.cpp)
-nebis_test(redis_cache_only_test SOURCES cache_only_redis_test.cpp LINK nebis_test_servers Nebis::redis
+nebis_test(redis_cache_only_test SOURCES cache_only_redis_test.cpp skip_atomic_redis_test.cpp
+           LINK nebis_test_servers nebis_test_redis Nebis::redis Nebis::sqlite
            LABELS integration TIMEOUT 300 TOGETHER)
 nebis_test(redis_twemproxy_test SOURCES twemproxy_redis_test.cpp LINK nebis_test_servers Nebis::conformance Nebis::redis
            LABELS integration TIMEOUT 180 TOGETHER)

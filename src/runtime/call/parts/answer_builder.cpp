@@ -287,7 +287,7 @@ void AnswerBuilder::cache_or_throw(const Action& action, const RequestHash& hash
     // is copied only when it has been requested again.
     const bool skip_local = ctx_.store().direct() && action.verdict == Verdict::fresh;
     const milliseconds local_ttl = skip_local ? milliseconds(0) : std::min(settings.local_cache, retained);
-    const bool for_gate = ctx_.operation->gate && !ctx_.operation->gate->direct();
+    const bool for_gate = ctx_.rules().gate && !ctx_.operation->gate->direct();
     if (local_ttl.count() <= 0 && !for_gate) return;
     auto result = std::make_shared<CachedResult>();
     result->status = status;

@@ -55,9 +55,10 @@ bool HandlerRunner::start_attempt(const protocol::Action& action) {
 void HandlerRunner::hold_lease(protocol::Millis lease_end, std::shared_ptr<ExecutionState> execution) {
     ctx_.execution.lease_end.store(Clock::time_point(std::chrono::milliseconds(lease_end)).time_since_epoch().count(),
                                    std::memory_order_release);
-    lease_ = ctx_.engine->renewer.add(lease_end - ctx_.rules().lease + ctx_.rules().margin, ctx_.operation->terms,
-                                      std::move(execution), &ctx_.store(),
-                                      ctx_.rules().cache_only ? nullptr : ctx_.operation->gate.get());
+    const bool has_lock = ctx_.rules().gate && !ctx_.rules().cache_only;
+    lease_ =
+        ctx_.engine->renewer.add(lease_end - ctx_.rules().lease + ctx_.rules().margin, ctx_.operation->terms,
+                                 std::move(execution), &ctx_.store(), has_lock ? ctx_.operation->gate.get() : nullptr);
     base::failpoint("after-begin");
 }
 

@@ -58,6 +58,8 @@ struct Options {
     std::shared_ptr<const Transport> transport = {};
     /// Gate: `atomic` operations take no lock and use only the result cache; see docs/guide/locks.md.
     bool cache_only = false;
+    /// Gate: those operations do not use the result cache either. A purge still removes what others have cached.
+    bool skip_atomic = false;
 };
 
 }  // namespace nebis::redis

@@ -124,6 +124,26 @@ class TripsTest {
     }
 
     @ParameterizedTest
+    @CsvSource({"postgres,native", "mariadb,application"})
+    void withTheCurrentDefaultsAFreshRequestAddsTwoTripsAndSkipsRedis(String server, String connections)
+            throws Exception {
+        Ledger ledger = start(server, "nebis.connections=" + connections, "nebis.idempotent.defaults=0.6");
+        long own = Long.MAX_VALUE;
+        long fresh = Long.MAX_VALUE;
+        long duplicate = Long.MAX_VALUE;
+        for (int i = 0; i < REQUESTS; i++) {
+            String entry = Shop.unique();
+            own = Math.min(own, trips(() -> ledger.unprotected(Shop.unique())));
+            fresh = Math.min(fresh, trips(() -> ledger.book(entry)));
+            duplicate = Math.min(duplicate, trips(() -> ledger.book(entry)));
+        }
+        assertThat(cache.keys(name + "*")).isEmpty();
+        if (!Databases.url(server).startsWith("jdbc:mysql")) {
+            assertThat(List.of(fresh, duplicate)).containsExactly(own + 2, 1L);
+        }
+    }
+
+    @ParameterizedTest
     @ValueSource(strings = {"native", "application"})
     void aFreshRequestCommitsTwiceAndADuplicateNever(String connections) throws Exception {
         Ledger ledger = start("postgres", "nebis.connections=" + connections, "nebis.idempotent.lock.driver=none");
@@ -140,10 +160,10 @@ class TripsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"enabled=true,MGET", "lock.driver=redis,EVAL", "lock.cache-only=false,EVAL", "claim=inside,EVAL",
-        "profile=article,EVAL"})
+    @CsvSource({"defaults=0.5,MGET", "lock.cache-only=true,MGET", "lock.driver=redis,EVAL",
+        "lock.cache-only=false,EVAL", "claim=inside,EVAL", "profile=article,EVAL"})
     void theLockIsKeptWhereItWasAskedFor(String setting, String command) throws Exception {
-        Ledger ledger = start("postgres", "nebis.idempotent." + setting);
+        Ledger ledger = start("postgres", "nebis.idempotent.defaults=0.6", "nebis.idempotent." + setting);
         List<String> commands = redis.recordTrips();
         await().untilAsserted(() -> {
             ledger.book(Shop.unique());

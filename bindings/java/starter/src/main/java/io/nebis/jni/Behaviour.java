@@ -34,7 +34,8 @@ public enum Behaviour {
     MARKS_WRITES(Defaults.V0_6),
     REFUSES_UNPROTECTABLE_METHODS(Defaults.V0_6),
     FREES_FAILURES_WITHOUT_EFFECT(Defaults.V0_6),
-    LIMITS_GENERAL_EXCEPTION_RULES(Defaults.V0_6);
+    LIMITS_GENERAL_EXCEPTION_RULES(Defaults.V0_6),
+    SKIPS_REDIS_FOR_TRANSACTIONS(Defaults.V0_6);
 
     private final Defaults since;
 

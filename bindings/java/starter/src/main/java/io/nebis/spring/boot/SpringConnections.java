@@ -66,10 +66,19 @@ final class SpringConnections {
         String lock = settings.get("lock.driver");
         if (!hasAddress("lock") && ("redis".equals(lock) || lock == null && !recordsInRedis && !recordsInMemory)) {
             if (redis.borrow("lock") && lock == null) {
-                settings.offer("lock.cache-only", "true", "the default");
+                leaveTransactionsUnlocked();
             }
         }
         redis.connectRemaining();
+    }
+
+    /** The record keeps duplicates away from a transaction. Redis stays connected, for other methods and purges. */
+    private void leaveTransactionsUnlocked() {
+        boolean skipsRedis = Behaviour.of(settings.get("defaults")).contains(Behaviour.SKIPS_REDIS_FOR_TRANSACTIONS);
+        if (skipsRedis && !settings.hasAny("lock", "cache-only")) {
+            settings.offer("lock.skip-atomic", "true", "the default");
+        }
+        settings.offer("lock.cache-only", "true", "the default");
     }
 
     /** Without an address, the section {@code primary} describes the database that {@code datasource-name} selects. */
