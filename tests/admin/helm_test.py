@@ -34,7 +34,8 @@ class Chart(AdminTest):
             metadata = objects["ConfigMap"]["metadata"]
             settings, secret = objects["Deployment"]["spec"]["template"]["spec"]["volumes"]
             self.assertEqual(settings["configMap"]["name"], metadata["name"])
-            self.assertEqual(metadata["annotations"]["helm.sh/resource-policy"], "keep")
+            self.assertEqual(metadata["annotations"], {"helm.sh/hook": "pre-install,pre-upgrade,pre-rollback",
+                                                       "helm.sh/hook-delete-policy": "before-hook-creation"})
             self.assertEqual(secret["secret"]["secretName"], "shop-nebis", "a changed Secret reaches running pods")
             names.append(metadata["name"])
         self.assertNotEqual(names[0], names[1])

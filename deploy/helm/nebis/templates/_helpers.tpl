@@ -36,7 +36,7 @@ nebis:
 {{- end }}
 
 {{- define "nebis.configMap" -}}
-{{ .Release.Name }}-nebis-{{ include "nebis.file" . | sha256sum | trunc 10 }}
+{{ .Release.Name }}-nebis-settings-{{ include "nebis.file" . | sha256sum | trunc 10 }}
 {{- end }}
 
 {{- define "nebis.container" -}}
