@@ -10,6 +10,9 @@
   <artifactId>nebis-spring-cloud-starter</artifactId>
   <name>Nebis Spring Cloud starter</name>
   <description>Idempotency keys for OpenFeign, RestClient, RestTemplate and WebClient</description>
+  <!-- The packer fills these. Maven would append the artifact's name to inherited addresses. -->
+  <url/>
+  <scm><url/><connection/></scm>
 
   <dependencies>
     <dependency>

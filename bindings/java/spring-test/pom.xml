@@ -10,6 +10,9 @@
   <artifactId>nebis-spring-test</artifactId>
   <name>Nebis crash test</name>
   <description>Interrupts an @Idempotent method at each of its points, and checks its effects</description>
+  <!-- The packer fills these. Maven would append the artifact's name to inherited addresses. -->
+  <url/>
+  <scm><url/><connection/></scm>
 
   <dependencies>
     <dependency>
