@@ -37,6 +37,12 @@ def package(pattern):
     return file
 
 
+def platforms() -> list[str]:
+    """Returns the platforms that `make package` was asked to put into the jar."""
+    known = run(SOURCE / "tools/portable", "--list").split()
+    return [name for name in known if name in os.getenv("NEBIS_PACKAGE_ARGS", "").split()] or known
+
+
 def setUpModule():
     assert os.geteuid() == 0, "debootstrap and chroot need root"
     if not BASE.exists():
@@ -54,7 +60,7 @@ class Jar(unittest.TestCase):
 
     def test_has_every_target(self):
         self.assertCountEqual([folder.name for folder in (self.jar / "io/nebis/native/portable").iterdir()],
-                              run(SOURCE / "tools/portable", "--list").split())
+                              platforms())
 
     def test_has_the_licences_that_it_lists(self):
         listed = re.findall(r"\S+/\S+\.txt", (self.jar / "META-INF/THIRD-PARTY.txt").read_text())
@@ -65,9 +71,24 @@ class Jar(unittest.TestCase):
 
     def test_is_in_the_maven_archive(self):
         with zipfile.ZipFile(package("nebis-maven-*.zip")) as archive:
-            name, = (name for name in archive.namelist() if name.endswith(self.file.name))
-            self.assertEqual(archive.read(name), self.file.read_bytes())
-            self.assertIn(name.removesuffix("jar") + "pom", archive.namelist())
+            for file in self.file, package("nebis-spring-cloud-starter-*.jar"), package("nebis-spring-test-*.jar"):
+                name, = (name for name in archive.namelist() if name.endswith(file.name))
+                self.assertEqual(archive.read(name), file.read_bytes())
+                self.assertIn(name.removesuffix("jar") + "pom", archive.namelist())
+
+
+class Files(unittest.TestCase):
+    def test_each_has_the_version_a_checksum_and_a_list_of_contents(self) -> None:
+        version, = re.findall(r"project\(Nebis VERSION (\S+)", (SOURCE / "CMakeLists.txt").read_text())
+        checked = run("sha256sum", "--check", "SHA256SUMS", cwd=PACKAGES, env=ENVIRONMENT)
+        for pattern in ("nebis_{}-*.deb", "libnebis1_{}-*.deb", "libnebis-dev_{}-*.deb", "nebis-{}-*.tar.gz",
+                        "nebis-spring-boot-starter-{}.jar", "nebis-spring-cloud-starter-{}.jar",
+                        "nebis-spring-test-{}.jar", "nebis-maven-{}.zip", "nebis_django-{}-*.whl",
+                        "nebis-express-{}.tgz"):
+            with self.subTest(pattern):
+                name = package(pattern.format(version)).name
+                self.assertIn(f"{name}: OK", checked)
+                self.assertIn(f"{name}.cdx.json: OK", checked)
 
 
 class CleanRoot(unittest.TestCase):
@@ -140,10 +161,11 @@ class CleanRoot(unittest.TestCase):
             output = self.shell(f"/java/bin/java -cp /classes:/packages/{jar.name} OpenEngine {sets}")
             self.assertIn('"ready":true', output)
             self.assertIn("its full library", output)
-        zipfile.ZipFile(jar).extractall(self.root / "jar")
-        portable = "-Dnebis.library.path=/jar/io/nebis/native/portable/linux-x86_64"
-        self.assertIn('"ready":true', self.shell(
-            f"/java/bin/java {portable} -cp /classes:/jar OpenEngine datasources.primary.driver=memory"))
+        if "linux-x86_64" in platforms():
+            zipfile.ZipFile(jar).extractall(self.root / "jar")
+            portable = "-Dnebis.library.path=/jar/io/nebis/native/portable/linux-x86_64"
+            self.assertIn('"ready":true', self.shell(
+                f"/java/bin/java {portable} -cp /classes:/jar OpenEngine datasources.primary.driver=memory"))
 
     def test_the_program_installs_runs_upgrades_and_purges(self):
         self.shell("apt-get update; apt-get install -y --no-install-recommends /packages/nebis_*.deb systemd")
