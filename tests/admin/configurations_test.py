@@ -46,10 +46,11 @@ def gateway_settings(node):
 
 class Configurations(AdminTest):
     def test_subcommands_accept_what_the_gateway_runs(self):
-        found = {json.dumps(settings): file for file, text in texts() if "routes:" in text or "gateway:" in text
-                 for document in yaml.safe_load_all(text) for settings in gateway_settings(document)}
+        shown = [(json.dumps(settings), file) for file, text in texts() if "routes:" in text or "gateway:" in text
+                 for document in yaml.safe_load_all(text) for settings in gateway_settings(document)]
         self.assertLessEqual({"sidecar.yaml", "nebis.yaml", "gateway.md", "webhooks.md"},
-                             {file.name for file in found.values()})
+                             {file.name for _, file in shown})
+        found = dict(shown)  # a translated page repeats its configurations
         found |= {json.dumps(ASKING): "a route's resolver", json.dumps(ASKING | {"on-unknown": "ask"}): "all routes"}
         (self.folder / "secret").write_text(SECRET)
         self.htpasswd("ada", SECRET, "-B")

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The configurations in docs/guide/gateway.md work, and so does nginx with retries in front of two gateways."""
+"""The configurations on the gateway's pages work, and so does nginx with retries in front of two gateways."""
 import os
 import re
 import shutil
@@ -8,7 +8,8 @@ import socket
 from support import HERE, NEBIS, GatewayTest, eventually, free_port, main, order, route
 from wire import Connection, chunk, head, request
 
-GUIDE = (HERE.parents[1] / "docs/guide/gateway.md").read_text()
+PAGES = ["guide/gateway.md", "guide/gateway.zh.md", "reference/gateway.md"]
+GUIDE = "".join((HERE.parents[1] / "docs" / page).read_text() for page in PAGES)
 
 
 def blocks(language):

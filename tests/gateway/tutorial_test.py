@@ -31,7 +31,8 @@ class Pages(GatewayTest):
 
     def test_configurations_have_no_warning(self) -> None:
         (self.folder / "secret").write_text("whsec_1")
-        for text in examples("gateway-tutorial.md", "yaml") + examples("guide/webhooks.md", "yaml"):
+        pages = ["gateway-tutorial.md", "guide/webhooks.md", "guide/webhooks.zh.md", "reference/webhooks.md"]
+        for text in (text for page in pages for text in examples(page, "yaml")):
             (self.folder / "nebis.yaml").write_text(re.sub(r"/run/secrets/\w+", "secret", text))
             result = self.run_program(NEBIS, "gateway", "-t", "--config", "nebis.yaml")
             self.assertEqual((result.returncode, result.stderr), (0, ""))
