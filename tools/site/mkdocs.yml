@@ -57,31 +57,26 @@ nav:
       - docs/guide/spring-reference.md
       - docs/guide/spring-undeclared.md
       - docs/operate/platforms.md
-  - C++ and C:
+  - C++:
       - docs/guide/cpp.md
       - docs/guide/drogon.md
       - docs/tutorial.md
       - docs/guide/functions.md
-      - docs/guide/failures.md
       - docs/guide/transactions.md
       - docs/guide/http.md
-      - docs/guide/messaging.md
+      - docs/guide/consumers.md
       - docs/guide/grpc.md
-      - docs/guide/coap.md
       - docs/guide/testing.md
-      - docs/guide/adapting.md
-      - docs/guide/extending.md
-      - docs/guide/c.md
   - Topics:
       - docs/guide/keys.md
       - docs/guide/callers.md
+      - docs/guide/messaging.md
       - docs/guide/steps.md
       - docs/guide/abandoned.md
       - docs/guide/stores.md
       - docs/guide/locks.md
       - docs/guide/business-fields.md
       - docs/guide/coordinators.md
-      - docs/guide/plugins.md
   - Operate:
       - docs/operate/deploy.md
       - docs/operate/monitor.md
@@ -101,17 +96,39 @@ nav:
   - Reference:
       - docs/reference/configuration.md
       - docs/reference/cli.md
-      - docs/reference/receipts-check.md
       - docs/reference/metrics.md
       - docs/reference/problems.md
-      - docs/reference/receipt-protocol.md
       - C++ API: api/cpp/annotated.html
       - C API: api/c/files.html
       - Java API: api/java/index.html
       - docs/compatibility.md
+      - docs/reference/conditions.md
+      - docs/reference/installation.md
+      - docs/reference/senders.md
+      - docs/reference/brokers.md
+      - docs/reference/original-design.md
+      - Gateway:
+          - docs/reference/gateway.md
+          - docs/reference/gateway-callers.md
+          - docs/reference/webhooks.md
+          - docs/reference/receipts.md
+          - docs/reference/receipt-protocol.md
+          - docs/reference/receipts-check.md
+      - C++ and C:
+          - docs/reference/cpp-functions.md
+          - docs/reference/cpp-libraries.md
+          - docs/reference/http-server.md
+          - docs/reference/grpc.md
+          - docs/guide/coap.md
+          - docs/guide/c.md
+      - Extending:
+          - docs/reference/extending.md
+          - docs/guide/adapting.md
+          - docs/guide/plugins.md
   - Project:
       - docs/performance.md
       - docs/verification.md
+      - docs/packaging.md
       - CHANGELOG.md
       - SECURITY.md
       - ARCHITECTURE.md
@@ -133,3 +150,5 @@ nav:
       - docs/guide/keys.zh.md
       - docs/guide/steps.zh.md
       - docs/operate/troubleshoot.zh.md
+      - docs/guide/gateway.zh.md
+      - docs/guide/webhooks.zh.md
