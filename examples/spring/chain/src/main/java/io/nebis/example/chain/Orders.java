@@ -30,10 +30,12 @@ public class Orders {
             payments = builder.baseUrl("http://payments").build();
         }
 
+        // [pay]
         @IdempotentStep(value = "pay", effects = "external", settings = "on-unknown=retry")
         public Receipt pay(Cart cart) {
             return payments.post().uri("/payments").body(cart).retrieve().body(Receipt.class);
         }
+        // [/pay]
 
         @Transactional
         @IdempotentStep(value = "save", effects = "database")
@@ -58,10 +60,12 @@ public class Orders {
         return RestClient.builder();
     }
 
+    // [create]
     @PostMapping("/orders")
     @Idempotent(bizType = "createOrder", keyFromHeader = "Idempotency-Key", steps = {"pay", "save"})
     public Receipt create(@RequestBody Cart cart) {
         Receipt paid = steps.pay(cart);
         return paid.with("orders", steps.save(cart));
     }
+    // [/create]
 }

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.example.guide;
+
+import io.nebis.example.guide.Shop.Cart;
+import io.nebis.example.guide.Shop.Order;
+import io.nebis.example.guide.Shop.Orders;
+import io.nebis.example.guide.Shop.Receipt;
+import io.nebis.spring.Idempotent;
+import io.nebis.spring.IdempotentContext;
+import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.transaction.annotation.Transactional;
+import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.RequestBody;
+
+/** The snippets about local and global transactions. */
+class Transactions {
+    @Autowired private Orders orders;
+    @Autowired private AuditLog auditLog;
+    @Autowired private CheckoutService service;
+
+    interface AuditLog {
+        void save(String entry);
+    }
+
+    interface CheckoutService {
+        Receipt checkout(Cart cart);
+    }
+
+    // [atomic]
+    @Transactional
+    @Idempotent(bizType = "createOrder", effects = "database", keyExpression = "#order.number", scope = "public")
+    public Receipt create(Order order) {
+        return orders.place(order);
+    }
+    // [/atomic]
+
+    // [inside]
+    @Transactional
+    @Idempotent(bizType = "placeOrder", effects = "database", keyExpression = "#order.number", scope = "public",
+            settings = "claim=inside")
+    public Receipt place(Order order) {
+        return orders.place(order);
+    }
+    // [/inside]
+
+    void audit(String entry) {
+        // [audit]
+        IdempotentContext.current().withoutEffect(() -> auditLog.save(entry));   // save() has REQUIRES_NEW
+        // [/audit]
+    }
+
+    // [seata]
+    @PostMapping("/checkout")
+    @Idempotent(bizType = "checkout", effects = "database", keyExpression = "#cart.id",
+            outcomeResolver = "checkoutResolver")
+    public Receipt checkout(@RequestBody Cart cart) {
+        return service.checkout(cart);  // @GlobalTransactional
+    }
+    // [/seata]
+}
