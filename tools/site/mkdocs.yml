@@ -46,7 +46,6 @@ nav:
       - docs/spring-tutorial.md
       - docs/guide/spring.md
       - docs/guide/spring-transactions.md
-      - docs/guide/spring-writes.md
       - docs/guide/spring-testing.md
       - docs/guide/spring-crash-test.md
       - docs/guide/spring-connections.md
@@ -54,9 +53,6 @@ nav:
       - docs/guide/spring-webflux.md
       - docs/guide/spring-cloud.md
       - docs/guide/spring-seata.md
-      - docs/guide/spring-reference.md
-      - docs/guide/spring-undeclared.md
-      - docs/operate/platforms.md
   - C++ and C:
       - docs/guide/cpp.md
       - docs/guide/drogon.md
@@ -76,11 +72,9 @@ nav:
       - docs/guide/keys.md
       - docs/guide/callers.md
       - docs/guide/steps.md
-      - docs/guide/abandoned.md
       - docs/guide/stores.md
       - docs/guide/locks.md
       - docs/guide/business-fields.md
-      - docs/guide/coordinators.md
       - docs/guide/plugins.md
   - Operate:
       - docs/operate/deploy.md
@@ -109,6 +103,16 @@ nav:
       - C API: api/c/files.html
       - Java API: api/java/index.html
       - docs/compatibility.md
+      - docs/reference/keys.md
+      - docs/reference/steps.md
+      - docs/guide/coordinators.md
+      - docs/reference/spring.md
+      - docs/reference/spring-transactions.md
+      - docs/guide/spring-writes.md
+      - docs/reference/spring-connections.md
+      - docs/reference/spring-listeners.md
+      - docs/reference/spring-cloud.md
+      - docs/operate/platforms.md
   - Project:
       - docs/performance.md
       - docs/verification.md
@@ -127,9 +131,15 @@ nav:
       - docs/guide/spring-testing.zh.md
       - docs/guide/spring-crash-test.zh.md
       - docs/guide/spring-connections.zh.md
+      - docs/guide/spring-listeners.zh.md
       - docs/guide/spring-seata.zh.md
-      - docs/guide/spring-reference.zh.md
       - docs/guide/spring-undeclared.zh.md
       - docs/guide/keys.zh.md
       - docs/guide/steps.zh.md
       - docs/operate/troubleshoot.zh.md
+      - docs/reference/keys.zh.md
+      - docs/reference/steps.zh.md
+      - docs/reference/spring.zh.md
+      - docs/reference/spring-transactions.zh.md
+      - docs/reference/spring-connections.zh.md
+      - docs/reference/spring-listeners.zh.md

@@ -19,7 +19,7 @@ interface Bank {
 @Service
 class Payments(private val bank: Bank) {
     // [pay]
-    @Idempotent(bizType = "pay", effects = "external", keyExpression = "#order.id", scope = "public")
+    @Idempotent(bizType = "pay", effects = "external", keyExpression = "#order.id", scope = "caller")
     suspend fun pay(order: Order): Receipt {
         val running = coroutineContext[ReactorContext]?.context?.get(IdempotentContext::class.java)
         return bank.charge(order, running?.attempt()?.key())
