@@ -46,7 +46,6 @@ nav:
       - docs/spring-tutorial.md
       - docs/guide/spring.md
       - docs/guide/spring-transactions.md
-      - docs/guide/spring-writes.md
       - docs/guide/spring-testing.md
       - docs/guide/spring-crash-test.md
       - docs/guide/spring-connections.md
@@ -58,6 +57,7 @@ nav:
       - docs/guide/spring-undeclared.md
       - docs/operate/platforms.md
   - C++:
+  - C++ and C:
       - docs/guide/cpp.md
       - docs/guide/drogon.md
       - docs/tutorial.md
@@ -72,11 +72,11 @@ nav:
       - docs/guide/callers.md
       - docs/guide/messaging.md
       - docs/guide/steps.md
-      - docs/guide/abandoned.md
       - docs/guide/stores.md
       - docs/guide/locks.md
       - docs/guide/business-fields.md
       - docs/guide/coordinators.md
+      - docs/guide/plugins.md
   - Operate:
       - docs/operate/deploy.md
       - docs/operate/monitor.md
@@ -125,6 +125,16 @@ nav:
           - docs/reference/extending.md
           - docs/guide/adapting.md
           - docs/guide/plugins.md
+      - docs/reference/keys.md
+      - docs/reference/steps.md
+      - docs/guide/coordinators.md
+      - docs/reference/spring.md
+      - docs/reference/spring-transactions.md
+      - docs/guide/spring-writes.md
+      - docs/reference/spring-connections.md
+      - docs/reference/spring-listeners.md
+      - docs/reference/spring-cloud.md
+      - docs/operate/platforms.md
   - Project:
       - docs/performance.md
       - docs/verification.md
@@ -144,11 +154,17 @@ nav:
       - docs/guide/spring-testing.zh.md
       - docs/guide/spring-crash-test.zh.md
       - docs/guide/spring-connections.zh.md
+      - docs/guide/spring-listeners.zh.md
       - docs/guide/spring-seata.zh.md
-      - docs/guide/spring-reference.zh.md
       - docs/guide/spring-undeclared.zh.md
       - docs/guide/keys.zh.md
       - docs/guide/steps.zh.md
       - docs/operate/troubleshoot.zh.md
       - docs/guide/gateway.zh.md
       - docs/guide/webhooks.zh.md
+      - docs/reference/keys.zh.md
+      - docs/reference/steps.zh.md
+      - docs/reference/spring.zh.md
+      - docs/reference/spring-transactions.zh.md
+      - docs/reference/spring-connections.zh.md
+      - docs/reference/spring-listeners.zh.md
