@@ -1,0 +1,41 @@
+"""Limits the length of the manual's main path, which is every section of the navigation but OTHER_SECTIONS."""
+import re
+from collections.abc import Mapping
+
+NAVIGATION = "tools/site/mkdocs.yml"
+MAX_WORDS = 60_000
+OTHER_SECTIONS = {"Reference", "Older releases", "Project", "中文"}
+
+
+def words_by_section(config: str, pages: Mapping[str, str]) -> dict[str, int]:
+    """Counts as `wc -w` does. `pages` maps each Markdown file to its text; MkDocs reports a missing one."""
+    counts = {}
+    for section in re.split(r"^  - ", config.partition("\nnav:\n")[2], flags=re.MULTILINE)[1:]:
+        title = section.partition(":")[0]
+        if title not in OTHER_SECTIONS:
+            counts[title] = sum(len(pages.get(name, "").split()) for name in re.findall(r"[\w./-]+\.md", section))
+    return counts
+
+
+def check(config: str, pages: Mapping[str, str], max_words: int = MAX_WORDS) -> list[str]:
+    """Returns the lines of the error, or none if the main path is short enough."""
+    counts = words_by_section(config, pages)
+    total = sum(counts.values())
+    if total == 0:
+        return [f"{NAVIGATION}: found no page of the main path under `nav`"]
+    if total <= max_words:
+        return []
+    return [f"{NAVIGATION}: the main path has {total:,} words, over {max_words:,}; move rare cases to docs/reference/",
+            *(f"  {title}: {count:,}" for title, count in counts.items())]
+
+
+def self_test() -> list[str]:
+    config = ("\nnav:\n  - Start:\n      - Overview: a.md\n      - b.md\n  - Operate:\n      - c.md\n"
+              "  - Reference:\n      - d.md\n")
+    pages = dict.fromkeys(["a.md", "b.md", "c.md", "d.md"], "two\nwords")
+    cases = {
+        "accept a main path at the limit": not check(config, pages, 6),
+        "list the sections of a longer one": check(config, pages, 5)[1:] == ["  Start: 4", "  Operate: 2"],
+        "refuse a file without a navigation": bool(check("", pages)),
+    }
+    return [f"self-test: the word limit must {name}" for name, passed in cases.items() if not passed]
