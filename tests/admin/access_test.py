@@ -7,7 +7,7 @@ import signal
 
 from admin_support import NEBIS, ROOT, AdminTest, Client, basic, eventually, free_port, main
 
-GUIDE = (ROOT / "docs/guide/dashboard.md").read_text()
+GUIDE = (ROOT / "docs/operate/dashboard.md").read_text()
 PROBES = ("/healthz", "/livez", "/metrics")
 
 

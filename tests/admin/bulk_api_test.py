@@ -171,7 +171,7 @@ class Bulk(AdminTest):
         self.start_admin(pay=ORDER_FIELD)
         self.lose_orders(["SO-1", "SO-2"])
         (self.folder / "bank.csv").write_text("Reference,Booking\nSO-1,B1\nSO-2,B2\n")
-        blocks = re.findall("```sh\n(.*?)```", (ROOT / "docs/guide/dashboard.md").read_text(), re.DOTALL)
+        blocks = re.findall("```sh\n(.*?)```", (ROOT / "docs/reference/admin-api.md").read_text(), re.DOTALL)
         [script] = [block.replace("500", "2") for block in blocks if "bulk/jobs" in block]
         result = self.run_program("bash", "-ec", f"api=http://127.0.0.1:{self.api.port}/api/v1\n{script}")
         self.assertEqual(result.returncode, 0, result.stderr)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The Redis users that Nebis connects as in tests, with the rights that docs/guide/ lists."""
+"""The Redis users that Nebis connects as in tests, with the rights that the manual lists."""
 import functools
 import pathlib
 import subprocess
@@ -21,10 +21,10 @@ def has_channel_rights(program: str) -> bool:
 
 def documented_users(program: str, cluster: bool = False) -> list[list[str]]:
     """The arguments of one `user` directive for each user."""
-    stores, locks = "docs/guide/stores.md", "docs/guide/locks.md"
+    stores, locks, older = "docs/guide/stores.md", "docs/guide/locks.md", "docs/operate/upgrade-older.md"
     users = [["nebis-store", "on", ">store-secret", *documented_rights(stores, "user nebis-store ")],
              ["nebis-lock", "on", ">lock-secret", *documented_rights(locks, "user nebis-lock ")],
-             ["nebis-v1", "on", ">v1-secret", *documented_rights(locks, "user nebis-v1 ")]]
+             ["nebis-v1", "on", ">v1-secret", *documented_rights(older, "user nebis-v1 ")]]
     if cluster:
         users = [user + documented_rights(locks, "+cluster") for user in users]
     if has_channel_rights(program):

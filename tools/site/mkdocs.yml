@@ -86,18 +86,15 @@ nav:
       - docs/operate/deploy.md
       - docs/operate/monitor.md
       - docs/operate/troubleshoot.md
-      - docs/guide/dashboard.md
-      - docs/guide/records.md
+      - docs/operate/dashboard.md
       - docs/operate/records.md
       - docs/operate/backup.md
       - docs/operate/personal-data.md
       - docs/operate/sealing.md
       - docs/operate/changes.md
       - docs/operate/migrate.md
-      - docs/operate/move.md
       - docs/operate/shards.md
       - docs/operate/upgrade.md
-      - docs/operate/upgrade-older.md
   - Reference:
       - docs/reference/configuration.md
       - docs/reference/cli.md
@@ -109,6 +106,14 @@ nav:
       - C API: api/c/files.html
       - Java API: api/java/index.html
       - docs/compatibility.md
+      - docs/reference/drivers.md
+      - docs/reference/schema.md
+      - docs/reference/stored-data.md
+      - docs/reference/operator-commands.md
+      - docs/reference/settlement-files.md
+      - docs/reference/admin-api.md
+  - Older releases:
+      - docs/operate/upgrade-older.md
   - Project:
       - docs/performance.md
       - docs/verification.md
@@ -133,3 +138,4 @@ nav:
       - docs/guide/keys.zh.md
       - docs/guide/steps.zh.md
       - docs/operate/troubleshoot.zh.md
+      - docs/operate/upgrade.zh.md
