@@ -81,18 +81,15 @@ nav:
       - docs/operate/deploy.md
       - docs/operate/monitor.md
       - docs/operate/troubleshoot.md
-      - docs/guide/dashboard.md
-      - docs/guide/records.md
+      - docs/operate/dashboard.md
       - docs/operate/records.md
       - docs/operate/backup.md
       - docs/operate/personal-data.md
       - docs/operate/sealing.md
       - docs/operate/changes.md
       - docs/operate/migrate.md
-      - docs/operate/move.md
       - docs/operate/shards.md
       - docs/operate/upgrade.md
-      - docs/operate/upgrade-older.md
   - Reference:
       - docs/reference/configuration.md
       - docs/reference/cli.md
@@ -135,6 +132,14 @@ nav:
       - docs/reference/spring-listeners.md
       - docs/reference/spring-cloud.md
       - docs/operate/platforms.md
+      - docs/reference/drivers.md
+      - docs/reference/schema.md
+      - docs/reference/stored-data.md
+      - docs/reference/operator-commands.md
+      - docs/reference/settlement-files.md
+      - docs/reference/admin-api.md
+  - Older releases:
+      - docs/operate/upgrade-older.md
   - Project:
       - docs/performance.md
       - docs/verification.md
@@ -168,3 +173,4 @@ nav:
       - docs/reference/spring-transactions.zh.md
       - docs/reference/spring-connections.zh.md
       - docs/reference/spring-listeners.zh.md
+      - docs/operate/upgrade.zh.md
