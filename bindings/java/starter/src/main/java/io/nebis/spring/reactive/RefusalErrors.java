@@ -3,6 +3,7 @@ package io.nebis.spring.reactive;
 
 import io.nebis.jni.Response;
 import io.nebis.spring.IdempotentException;
+import io.nebis.spring.web.ExceptionHandlers;
 import io.nebis.spring.web.UnfinishedRequest;
 import java.util.List;
 import java.util.Map;
@@ -53,7 +54,6 @@ final class RefusalErrors {
         return Stream.concat(Stream.of(controller), advised)
                 .map(type -> handlers.computeIfAbsent(type, ExceptionHandlerMethodResolver::new))
                 .filter(found -> found.resolveMethodByThrowable(failure) != null).findFirst()
-                .map(found -> !found.resolveMethodByThrowable(failure)
-                        .equals(found.resolveMethodByExceptionType(RuntimeException.class))).orElse(false);
+                .map(found -> !ExceptionHandlers.isOnlyCatchAll(found, failure)).orElse(false);
     }
 }

@@ -71,7 +71,6 @@ public final class RefusalResolver implements HandlerExceptionResolver, Ordered 
                 .map(ControllerAdviceBean::getBeanType);
         return Stream.concat(Stream.of(controller), advised).map(HANDLERS::get)
                 .filter(handlers -> handlers.resolveMethodByThrowable(exception) != null).findFirst()
-                .map(handlers -> !handlers.resolveMethodByThrowable(exception)
-                        .equals(handlers.resolveMethodByExceptionType(RuntimeException.class))).orElse(false);
+                .map(handlers -> !ExceptionHandlers.isOnlyCatchAll(handlers, exception)).orElse(false);
     }
 }
