@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring;
 
+import io.nebis.spring.annotation.Nullable;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -16,8 +17,9 @@ import java.util.Optional;
  * @param steps those that have started
  * @param canResume false if an argument or the caller cannot be restored, or the request is being undone
  */
-public record AbandonedRequest(String bizType, String key, String principal, String tenant, List<Object> arguments,
-                               Duration age, List<StepState> steps, boolean canResume) {
+public record AbandonedRequest(String bizType, String key, @Nullable String principal, @Nullable String tenant,
+                               List<@Nullable Object> arguments, Duration age, List<StepState> steps,
+                               boolean canResume) {
     /** Returns the only argument of a type. Throws IllegalStateException if there is none, or more than one. */
     public <T> T argument(Class<T> type) {
         List<T> found = arguments.stream().filter(type::isInstance).map(type::cast).toList();

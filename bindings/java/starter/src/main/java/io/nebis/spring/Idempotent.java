@@ -10,6 +10,23 @@ import java.lang.annotation.Target;
 /**
  * Runs a bean's method once for each key. Duplicates receive the first call's value.
  *
+ * <pre>
+ * &#64;Transactional
+ * &#64;Idempotent(bizType = "createOrder", effects = Effects.DATABASE, keyFromHeader = "Idempotency-Key")
+ * public Order create(NewOrder order) { ... }
+ * </pre>
+ *
+ * <p>Most methods need three attributes:
+ *
+ * <ul>
+ * <li>{@link #bizType} names the operation.
+ * <li>{@link #effects} says what it changes. A method that changes both rows and another system lists {@link #steps}.
+ * <li>{@link #keyFromHeader} or {@link #keyExpression} says which calls are the same. A form has a {@link #window}.
+ * </ul>
+ *
+ * <p>With a key such as an order number, also set {@link #scope} and {@link #recordExpireHours}. If the method returns
+ * its failures, it needs a {@link #failureExpression}, here or in the configuration.
+ *
  * <p>Set at most one source of the key. Without one, the key is the Idempotency-Key header if the request has it, and
  * otherwise the hash of its content. Attributes that are not set come from the configuration, and its section
  * {@code operations.<bizType>} overrides those that are. Names and settings may contain property placeholders.
@@ -25,6 +42,8 @@ public @interface Idempotent {
      * What the method changes. With "database", it changes only rows, through the application's data sources and on its
      * own thread. A retry then runs only after a rollback, or after a failure that committed no write. With
      * "external", it may change anything. Its value is then replayed, and an exception leaves the outcome unknown.
+     *
+     * @see Effects
      */
     String effects() default "";
 
@@ -84,13 +103,13 @@ public @interface Idempotent {
      */
     boolean independent() default false;
 
-    /** Who shares a key: "caller" (each user has their own), "tenant" or "public" (all users and jobs). */
+    /** Who shares a key: {@link Scope#CALLER}, {@link Scope#TENANT} or {@link Scope#PUBLIC}. */
     String scope() default "";
 
     /** Confirms that other methods with this {@link #bizType} do the same work, so that they share their records. */
     boolean shared() default false;
 
-    /** "execute", "mark", "atomic" or "hooked". By default, the method's transaction decides. */
+    /** How the record is written: a value of {@link Mode}. By default, the method's transaction decides. */
     String mode() default "";
 
     /** What a duplicate gets while there is no value to replay: "throw", "return" or "wait". */
@@ -116,4 +135,42 @@ public @interface Idempotent {
 
     /** Any other keys of an operation's configuration, such as "compare=key". */
     String[] settings() default {};
+
+    // These classes are nested so that `import io.nebis.spring.*` makes no name ambiguous, such as Spring's Scope.
+
+    /** The values of {@link Idempotent#effects}. */
+    final class Effects {
+        /** The method changes only rows, through the application's data sources and on its own thread. */
+        public static final String DATABASE = "database";
+        /** The method may change anything: it may call a bank, send a message, or write to Redis or a file. */
+        public static final String EXTERNAL = "external";
+
+        private Effects() { }
+    }
+
+    /** The values of {@link Idempotent#scope}. */
+    final class Scope {
+        /** Each user has their own keys. */
+        public static final String CALLER = "caller";
+        /** The users of one tenant share their keys and responses. */
+        public static final String TENANT = "tenant";
+        /** All users and jobs share their keys and responses. */
+        public static final String PUBLIC = "public";
+
+        private Scope() { }
+    }
+
+    /** The values of {@link Idempotent#mode}. */
+    final class Mode {
+        /** The key is claimed before the method runs, and the result is stored afterwards. */
+        public static final String EXECUTE = "execute";
+        /** No value is stored, so {@link Idempotent#duplicateHandler} decides what a duplicate gets. */
+        public static final String MARK = "mark";
+        /** The result commits in the method's own transaction, together with its rows. */
+        public static final String ATOMIC = "atomic";
+        /** The record follows the outcome of a global transaction, as with Seata. */
+        public static final String HOOKED = "hooked";
+
+        private Mode() { }
+    }
 }

@@ -2,6 +2,7 @@
 package io.nebis.spring;
 
 import io.nebis.jni.Response;
+import io.nebis.spring.annotation.Nullable;
 
 /** Nebis has no value to return for a call. Spring MVC answers with a problem document unless a handler catches it. */
 public class IdempotentException extends RuntimeException {
@@ -9,7 +10,7 @@ public class IdempotentException extends RuntimeException {
 
     private final String problem;
     private final long retryAfterMillis;
-    private transient volatile Response httpResponse;
+    private transient volatile @Nullable Response httpResponse;
 
     /** Creates an exception of the problem type "internal". */
     public IdempotentException(String message) {
@@ -17,13 +18,13 @@ public class IdempotentException extends RuntimeException {
     }
 
     /** Creates an exception of the problem type "internal". */
-    public IdempotentException(String message, Throwable cause) {
+    public IdempotentException(String message, @Nullable Throwable cause) {
         this("internal", message, 0, null, cause);
     }
 
     /** Creates an exception of any problem type. The response and the cause may be null. */
-    public IdempotentException(String problem, String message, long retryAfterMillis, Response httpResponse,
-                               Throwable cause) {
+    public IdempotentException(String problem, String message, long retryAfterMillis, @Nullable Response httpResponse,
+                               @Nullable Throwable cause) {
         super(message, cause);
         this.problem = problem;
         this.retryAfterMillis = retryAfterMillis;
@@ -41,7 +42,7 @@ public class IdempotentException extends RuntimeException {
     }
 
     /** Returns the response that the gateway would send, or null if the engine did not answer the call. */
-    public Response getHttpResponse() {
+    public @Nullable Response getHttpResponse() {
         return httpResponse;
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring;
 
+import io.nebis.spring.annotation.Nullable;
 import java.lang.reflect.Method;
 
 /** A call of an {@link Idempotent} method, as key generators and response producers see it. */
@@ -12,8 +13,8 @@ public interface IdempotentInvocation {
     Method method();
 
     /** Returns the arguments. Do not change them. */
-    Object[] arguments();
+    @Nullable Object[] arguments();
 
     /** Returns the first value of a header of the message or the current HTTP request, or null. */
-    String header(String name);
+    @Nullable String header(String name);
 }

@@ -2,6 +2,7 @@
 package io.nebis.spring;
 
 import io.nebis.jni.Certainty;
+import io.nebis.spring.annotation.Nullable;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -26,8 +27,8 @@ public interface IdempotentOutcomeResolver {
      * @param tenant the tenant to which it belongs, followed by a line "name=value" for each tenant header; or null
      * @param arguments those of the retry that asks; empty if recovery or an operator asks
      */
-    record Question(String bizType, String key, String principal, String tenant, List<Object> arguments,
-                    Duration timeout) {
+    record Question(String bizType, String key, @Nullable String principal, @Nullable String tenant,
+                    List<@Nullable Object> arguments, Duration timeout) {
         @Override
         public String toString() {
             return "Question[bizType=" + bizType + "]";
@@ -35,12 +36,12 @@ public interface IdempotentOutcomeResolver {
     }
 
     /** What a resolver has found. Create it with one of the static methods. */
-    record Finding(Certainty certainty, Object value) {
+    record Finding(Certainty certainty, @Nullable Object value) {
         /**
          * The effect happened. Duplicates get this value, which is the method's own without a future or Mono around it.
          * With null, duplicates of a method that has a value learn only that the request is done.
          */
-        public static Finding happened(Object value) {
+        public static Finding happened(@Nullable Object value) {
             return new Finding(Certainty.DONE, value);
         }
 

@@ -12,6 +12,16 @@ import org.springframework.core.annotation.AliasFor;
  * Makes a bean's method one of the {@link Idempotent#steps} of a request. It runs once for that request, and a retry
  * gets its stored value. Call it directly from the request's method: on its thread, or as a part of its Mono.
  *
+ * <pre>
+ * &#64;Transactional
+ * &#64;IdempotentStep(value = "create", effects = Effects.DATABASE)
+ * public long create(NewOrder order) { ... }
+ * </pre>
+ *
+ * <p>Most steps need only a {@linkplain #value name} and their {@link #effects}. A step that calls another system also
+ * lists that system's refusals in {@link #finalExceptions}. To continue after a crash, it needs an
+ * {@link #outcomeResolver}, or "on-unknown=retry" in {@link #settings} if that system recognizes a repeated key.
+ *
  * <p>Its operation is {@code <bizType>.<step>}. A replay also restores what it changed in its arguments.
  * {@link IdempotentContext#attempt} has a key for another system, which is the same in every attempt.
  */
@@ -36,6 +46,8 @@ public @interface IdempotentStep {
      * <li>"optional": nothing. Use it for a best-effort mail.
      * <li>"lookup": the step has no effect, so it runs again after a crash. It needs no {@link #effects}.
      * </ul>
+     *
+     * @see Kind
      */
     String kind() default "";
 
@@ -96,4 +108,18 @@ public @interface IdempotentStep {
     /** Any other keys of an operation's configuration, such as "on-unknown=retry". */
     @AliasFor(annotation = Idempotent.class)
     String[] settings() default {};
+
+    /** The values of {@link IdempotentStep#kind}. */
+    final class Kind {
+        /** Every later step waits for this one, and so does the end of the request. */
+        public static final String ORDERED = "ordered";
+        /** The step may run in any order with other independent steps, or beside them. */
+        public static final String INDEPENDENT = "independent";
+        /** Nothing waits for the step's outcome. */
+        public static final String OPTIONAL = "optional";
+        /** The step has no effect. A retry gets the value that it read or generated. */
+        public static final String LOOKUP = "lookup";
+
+        private Kind() { }
+    }
 }

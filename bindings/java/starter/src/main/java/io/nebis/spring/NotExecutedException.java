@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring;
 
+import io.nebis.spring.annotation.Nullable;
+
 /** Throw it from an {@link Idempotent} method that certainly had no effect. The key may run again. */
 public class NotExecutedException extends IdempotentException {
     private static final long serialVersionUID = 1L;
@@ -11,7 +13,7 @@ public class NotExecutedException extends IdempotentException {
     }
 
     /** Creates the exception with a message for the caller. */
-    public NotExecutedException(String message, Throwable cause) {
+    public NotExecutedException(String message, @Nullable Throwable cause) {
         super("not-executed", message, 0, null, cause);
     }
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring;
 
+import io.nebis.spring.annotation.Nullable;
+
 /** Throw it from an {@link Idempotent} method whose effect may have happened. The record becomes UNKNOWN. */
 public class OutcomeUnknownException extends IdempotentException {
     private static final long serialVersionUID = 1L;
@@ -11,7 +13,7 @@ public class OutcomeUnknownException extends IdempotentException {
     }
 
     /** Creates the exception with a message for the log. */
-    public OutcomeUnknownException(String message, Throwable cause) {
+    public OutcomeUnknownException(String message, @Nullable Throwable cause) {
         super("handler-failed", message, 0, null, cause);
     }
 }

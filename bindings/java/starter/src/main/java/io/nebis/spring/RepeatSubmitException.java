@@ -2,6 +2,7 @@
 package io.nebis.spring;
 
 import io.nebis.jni.Response;
+import io.nebis.spring.annotation.Nullable;
 
 /**
  * A duplicate that cannot be replayed: "in-progress", "outcome-unknown", "duplicate" or "done-not-stored". If a method
@@ -16,8 +17,8 @@ public class RepeatSubmitException extends IdempotentException {
     }
 
     /** Creates an exception of any problem type. The response and the cause may be null. */
-    public RepeatSubmitException(String problem, String message, long retryAfterMillis, Response httpResponse,
-                                 Throwable cause) {
+    public RepeatSubmitException(String problem, String message, long retryAfterMillis, @Nullable Response httpResponse,
+                                 @Nullable Throwable cause) {
         super(problem, message, retryAfterMillis, httpResponse, cause);
     }
 }

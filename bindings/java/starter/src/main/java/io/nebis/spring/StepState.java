@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring;
 
+import io.nebis.spring.annotation.Nullable;
+
 /**
  * A step that an {@link AbandonedRequest} has started.
  *
  * @param item empty unless the step is called in a loop
  * @param value what the step returned, without a future or Mono around it; null if it has no readable value
  */
-public record StepState(String name, String item, Status status, Object value) {
+public record StepState(String name, String item, Status status, @Nullable Object value) {
     /** How a step ended. */
     public enum Status {
         /** It succeeded. */
