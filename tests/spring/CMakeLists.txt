@@ -32,8 +32,8 @@ endfunction()
 
 nebis_junit_test(databases TAGS "!brokers & !rocketmq & !seata & !long & !virtual" LABEL integration
                  MODULES cloud-starter spring-test reactive-tests kotlin-tests bridge-tests transaction-tests application-tests
-                         :nebis-example-steps
-                 SERVERS redis redis-tls mariadb mariadb-tls mysql postgres postgres-pgpool)
+                         :nebis-example-steps :nebis-example-recipes
+                 SERVERS redis redis-tls mariadb mariadb-tls mysql postgres postgres-pgpool rabbitmq)
 # A run of their own, because these servers use processor time even while they are idle.
 nebis_junit_test(brokers TAGS "(brokers | rocketmq | seata) & !long" LABEL integration
                  SERVERS kafka rabbitmq rocketmq seata postgres)

@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.example.shop.order;
+
+import io.nebis.spring.AbandonedAction;
+import io.nebis.spring.AbandonedCallback;
+import io.nebis.spring.AbandonedRequest;
+import org.springframework.stereotype.Component;
+
+/** Finishes the orders and refunds whose clients do not retry, while the provider still knows their keys. */
+// [resume]
+@Component("resume")
+class Resume implements AbandonedCallback {
+    @Override
+    public AbandonedAction decide(AbandonedRequest request) {
+        return request.age().toHours() < 12 ? AbandonedAction.RESUME : AbandonedAction.WAIT;
+    }
+
+    @Override
+    public void runAsCaller(AbandonedRequest request, Runnable work) {
+        work.run(); // first restore request.principal() and request.tenant() if steps or SQL plug-ins use them
+    }
+}
+// [/resume]

@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.example.shop.payment;
+
+import io.nebis.spring.Idempotent.Effects;
+import io.nebis.spring.IdempotentContext;
+import io.nebis.spring.IdempotentStep;
+import org.springframework.stereotype.Service;
+
+/** The steps that move money. Each returns the provider's id of the transfer. */
+@Service
+public class PaymentService {
+    private final ProviderClient provider;
+
+    PaymentService(ProviderClient provider) {
+        this.provider = provider;
+    }
+
+    // [charge]
+    @IdempotentStep(value = "charge", effects = Effects.EXTERNAL,
+            finalExceptions = Declined.class, settings = "on-unknown=retry")
+    public String charge(String cardId, long cents) {
+        return provider.charge(IdempotentContext.current().attempt().key(), cardId, cents);
+    }
+    // [/charge]
+
+    @IdempotentStep(value = "payBack", effects = Effects.EXTERNAL,
+            finalExceptions = Declined.class, settings = "on-unknown=retry")
+    public String payBack(String paymentId, long cents) {
+        return provider.refund(IdempotentContext.current().attempt().key(), paymentId, cents);
+    }
+}
