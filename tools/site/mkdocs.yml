@@ -34,6 +34,14 @@ nav:
       - docs/guarantees.md
       - docs/comparison.md
       - docs/operate/install.md
+  - Recipes:
+      - docs/recipes/README.md
+      - docs/recipes/form.md
+      - docs/recipes/order.md
+      - docs/recipes/webhook.md
+      - docs/recipes/refund.md
+      - docs/recipes/stock.md
+      - docs/recipes/points.md
   - Gateway:
       - docs/gateway-tutorial.md
       - docs/guide/gateway.md
@@ -133,3 +141,10 @@ nav:
       - docs/guide/keys.zh.md
       - docs/guide/steps.zh.md
       - docs/operate/troubleshoot.zh.md
+      - docs/recipes/README.zh.md
+      - docs/recipes/form.zh.md
+      - docs/recipes/order.zh.md
+      - docs/recipes/webhook.zh.md
+      - docs/recipes/refund.zh.md
+      - docs/recipes/stock.zh.md
+      - docs/recipes/points.zh.md
