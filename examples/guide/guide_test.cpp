@@ -112,7 +112,7 @@ TEST_F(Guide, stores_a_type_through_its_codec) {
     EXPECT_EQ(renew({"b"}).code, "b2");
 }
 
-// ---- failures.md
+// ---- functions.md, failures
 
 // [refusal-type]
 struct NoFunds : nebis::Rejected {

@@ -61,11 +61,7 @@ nav:
       - docs/guide/spring-webflux.md
       - docs/guide/spring-cloud.md
       - docs/guide/spring-seata.md
-      - docs/guide/spring-reference.md
-      - docs/guide/spring-undeclared.md
-      - docs/operate/platforms.md
   - C++:
-  - C++ and C:
       - docs/guide/cpp.md
       - docs/guide/drogon.md
       - docs/tutorial.md
@@ -83,8 +79,6 @@ nav:
       - docs/guide/stores.md
       - docs/guide/locks.md
       - docs/guide/business-fields.md
-      - docs/guide/coordinators.md
-      - docs/guide/plugins.md
   - Operate:
       - docs/operate/deploy.md
       - docs/operate/monitor.md
@@ -108,9 +102,6 @@ nav:
       - Java API: api/java/index.html
       - docs/compatibility.md
       - docs/reference/conditions.md
-      - docs/reference/installation.md
-      - docs/reference/senders.md
-      - docs/reference/brokers.md
       - docs/reference/original-design.md
       - Gateway:
           - docs/reference/gateway.md
@@ -119,6 +110,14 @@ nav:
           - docs/reference/receipts.md
           - docs/reference/receipt-protocol.md
           - docs/reference/receipts-check.md
+      - Spring:
+          - docs/reference/spring.md
+          - docs/reference/spring-transactions.md
+          - docs/guide/spring-writes.md
+          - docs/reference/spring-connections.md
+          - docs/reference/spring-listeners.md
+          - docs/reference/spring-cloud.md
+          - docs/operate/platforms.md
       - C++ and C:
           - docs/reference/cpp-functions.md
           - docs/reference/cpp-libraries.md
@@ -126,26 +125,24 @@ nav:
           - docs/reference/grpc.md
           - docs/guide/coap.md
           - docs/guide/c.md
+      - Topics:
+          - docs/reference/keys.md
+          - docs/reference/senders.md
+          - docs/reference/brokers.md
+          - docs/reference/steps.md
+          - docs/guide/coordinators.md
+          - docs/reference/drivers.md
+      - Operate:
+          - docs/reference/installation.md
+          - docs/reference/schema.md
+          - docs/reference/stored-data.md
+          - docs/reference/operator-commands.md
+          - docs/reference/settlement-files.md
+          - docs/reference/admin-api.md
       - Extending:
           - docs/reference/extending.md
           - docs/guide/adapting.md
           - docs/guide/plugins.md
-      - docs/reference/keys.md
-      - docs/reference/steps.md
-      - docs/guide/coordinators.md
-      - docs/reference/spring.md
-      - docs/reference/spring-transactions.md
-      - docs/guide/spring-writes.md
-      - docs/reference/spring-connections.md
-      - docs/reference/spring-listeners.md
-      - docs/reference/spring-cloud.md
-      - docs/operate/platforms.md
-      - docs/reference/drivers.md
-      - docs/reference/schema.md
-      - docs/reference/stored-data.md
-      - docs/reference/operator-commands.md
-      - docs/reference/settlement-files.md
-      - docs/reference/admin-api.md
   - Older releases:
       - docs/operate/upgrade-older.md
   - Project:
@@ -160,6 +157,15 @@ nav:
       - 概览: README.zh.md
       - docs/concepts.zh.md
       - docs/faq.zh.md
+      - docs/recipes/README.zh.md
+      - docs/recipes/form.zh.md
+      - docs/recipes/order.zh.md
+      - docs/recipes/webhook.zh.md
+      - docs/recipes/refund.zh.md
+      - docs/recipes/stock.zh.md
+      - docs/recipes/points.zh.md
+      - docs/guide/gateway.zh.md
+      - docs/guide/webhooks.zh.md
       - docs/spring-tutorial.zh.md
       - docs/guide/spring.zh.md
       - docs/guide/spring-transactions.zh.md
@@ -169,23 +175,14 @@ nav:
       - docs/guide/spring-connections.zh.md
       - docs/guide/spring-listeners.zh.md
       - docs/guide/spring-seata.zh.md
-      - docs/guide/spring-undeclared.zh.md
       - docs/guide/keys.zh.md
       - docs/guide/steps.zh.md
       - docs/operate/troubleshoot.zh.md
-      - docs/guide/gateway.zh.md
-      - docs/guide/webhooks.zh.md
+      - docs/operate/upgrade.zh.md
       - docs/reference/keys.zh.md
       - docs/reference/steps.zh.md
       - docs/reference/spring.zh.md
       - docs/reference/spring-transactions.zh.md
       - docs/reference/spring-connections.zh.md
       - docs/reference/spring-listeners.zh.md
-      - docs/operate/upgrade.zh.md
-      - docs/recipes/README.zh.md
-      - docs/recipes/form.zh.md
-      - docs/recipes/order.zh.md
-      - docs/recipes/webhook.zh.md
-      - docs/recipes/refund.zh.md
-      - docs/recipes/stock.zh.md
-      - docs/recipes/points.zh.md
+      - docs/guide/spring-undeclared.zh.md
