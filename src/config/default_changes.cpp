@@ -387,7 +387,8 @@ constexpr auto changes_of_0_6 = std::to_array<DefaultChange>({
      .level = DefaultChange::Level::operation,
      .before = "It runs.",
      .after =
-         "A listed step without a method stops the start, and so does a `suspend` function that returns a `Result`. "
+         "A listed step without a method stops the start. So do a `suspend` function that returns a `Result`, "
+         "and an unknown class in a failure expression. "
          "An abandoned request whose login is more than a name resumes only with `runAsCaller`.",
      .to_override = "the operation's `defaults`"},
     {.flag = NEBIS_FLAG(frees_failures_without_effect),

@@ -10,7 +10,11 @@ import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.springframework.core.ResolvableType;
 import org.springframework.expression.EvaluationContext;
+import org.springframework.expression.EvaluationException;
 import org.springframework.expression.ParseException;
+import org.springframework.expression.spel.ExpressionState;
+import org.springframework.expression.spel.SpelNode;
+import org.springframework.expression.spel.ast.TypeReference;
 import org.springframework.expression.spel.standard.SpelExpression;
 import org.springframework.expression.spel.standard.SpelExpressionParser;
 import org.springframework.expression.spel.support.StandardEvaluationContext;
@@ -56,6 +60,25 @@ final class FailureExpression {
 
     ExpressionFit fit() {
         return fit;
+    }
+
+    /** Throws if the expression names a class that does not exist. It could then recognize no failure. */
+    void requireKnownTypes() {
+        requireKnownTypes(expression.getAST());
+    }
+
+    private void requireKnownTypes(SpelNode node) {
+        if (node instanceof TypeReference) {
+            try {
+                node.getValue(new ExpressionState(shared));
+            } catch (EvaluationException e) {
+                throw new IllegalArgumentException("the failure expression names " + node.toStringAST()
+                        + ", but there is no such class; write the full name of your own class", e);
+            }
+        }
+        for (int i = 0; i < node.getChildCount(); i++) {
+            requireKnownTypes(node.getChild(i));
+        }
     }
 
     /** A value that the expression cannot judge is no failure, so it never runs again. */

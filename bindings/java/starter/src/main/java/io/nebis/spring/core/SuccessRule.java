@@ -63,6 +63,9 @@ final class SuccessRule {
         String text = applies || canFailWithoutEffect ? policy.requested(FailureExpression.SETTING) : null;
         FailureExpression parsed = text == null || FailureExpression.NONE.equalsIgnoreCase(text.strip()) ? null
                 : new FailureExpression(text, type, policy.name(), ExpressionContext.of(beans));
+        if (parsed != null && policy.compat().rules().unprotectableMethods().isEnforced()) {
+            parsed.requireKnownTypes();
+        }
         misfit = parsed == null ? null : misfit(parsed.fit(), isOwn);
         if (isOwn && misfit != null) {
             throw new IllegalArgumentException("its failureExpression " + text + " does not fit its return type: "

@@ -113,6 +113,13 @@ class FailureExpressionTest {
     }
 
     @Test
+    void anUnknownClassIsNamed() {
+        expression("any", "#result instanceof T(String) or #result instanceof T(java.util.Map)").requireKnownTypes();
+        FailureExpression copied = expression("envelope", "#result instanceof T(shop.R) and #result.code != 200");
+        assertThatThrownBy(copied::requireKnownTypes).hasMessageContaining("T(shop.R), but there is no such class");
+    }
+
+    @Test
     void invalidTextIsRefusedWithAnExample() {
         assertThatThrownBy(() -> expression("envelope", "#result.code <> 200")).hasMessageContaining("such as");
     }
