@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "net/frame_cache.hpp"
-
 #include <coroutine>
 #include <exception>
 #include <optional>
@@ -21,9 +19,6 @@ public:
                 return self.promise().awaiter;
             }
         };
-        static void* operator new(std::size_t bytes) { return FrameCache::allocate(bytes); }
-        static void operator delete(void* frame, std::size_t bytes) noexcept { FrameCache::release(frame, bytes); }
-
         Task get_return_object() noexcept { return Task(std::coroutine_handle<promise_type>::from_promise(*this)); }
         std::suspend_always initial_suspend() const noexcept { return {}; }
         Finish final_suspend() const noexcept { return {}; }

@@ -10,7 +10,6 @@ namespace nebis::identify {
 namespace {
 
 constexpr std::size_t max_marks_bytes = 1024, max_marked_name_bytes = 64, mark_digits = 4, max_described_fields = 8;
-constexpr std::size_t usual_marks_bytes = 63;
 
 /// FNV-1a.
 std::uint64_t add_to_mark(std::uint64_t hash, std::string_view bytes) noexcept {
@@ -69,7 +68,6 @@ void FieldMarks::add(FieldKind kind, std::string_view name, std::string_view val
     // The multiplication moves a change in the last byte into the top bits.
     const std::uint64_t hash = add_to_mark(seed_, value) * 0x9e3779b97f4a7c15;
     const std::size_t start = text_.size();
-    text_.reserve(usual_marks_bytes);
     text_ += static_cast<char>(kind);
     for (std::size_t i = 1; i <= mark_digits; ++i) text_ += "0123456789abcdef"[(hash >> (64 - 4 * i)) & 15];
     for (const char c : name.substr(0, max_marked_name_bytes))

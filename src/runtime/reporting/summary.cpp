@@ -7,7 +7,6 @@
 
 #include <algorithm>
 #include <limits>
-#include <numeric>
 #include <utility>
 #include <vector>
 
@@ -37,11 +36,10 @@ constexpr std::size_t time_digits = 14;
 
 void keep_largest(Tally& tally, std::size_t top) {
     if (tally.size() <= top) return;
-    std::vector<Tally::iterator> all(tally.size());
-    std::iota(all.begin(), all.end(), tally.begin());
+    std::vector<std::pair<std::string, std::uint64_t>> all(tally.begin(), tally.end());
     const auto end = all.begin() + static_cast<std::ptrdiff_t>(top);
-    std::nth_element(all.begin(), end, all.end(), [](auto a, auto b) { return a->second > b->second; });
-    std::for_each(end, all.end(), [&](Tally::iterator smaller) { tally.erase(smaller); });
+    std::nth_element(all.begin(), end, all.end(), [](const auto& a, const auto& b) { return a.second > b.second; });
+    tally = Tally(all.begin(), end);
 }
 
 std::string tally_json(const Tally& tally) {

@@ -2,7 +2,6 @@
 #pragma once
 
 #include "base/per_thread.hpp"
-#include "base/platform/sanitizers.hpp"
 
 #include <cstddef>
 #include <memory>
@@ -28,7 +27,7 @@ struct RecyclingAllocator {
     }
 
     void deallocate(T* block, std::size_t count) noexcept {
-        Spare* const kept = base::reuses_freed_blocks ? PerThread<Spare>::there() : nullptr;
+        Spare* const kept = keeps ? PerThread<Spare>::there() : nullptr;
         if (kept && count == 1 && !kept->block)
             kept->block = block;
         else
@@ -38,6 +37,14 @@ struct RecyclingAllocator {
     friend bool operator==(const RecyclingAllocator&, const RecyclingAllocator&) noexcept { return true; }
 
 private:
+    // Off under AddressSanitizer, which must see every use after free. GCC and Clang announce it differently.
+#if defined(__SANITIZE_ADDRESS__)
+    static constexpr bool keeps = false;
+#elif defined(__has_feature)
+    static constexpr bool keeps = !__has_feature(address_sanitizer);
+#else
+    static constexpr bool keeps = true;
+#endif
     struct Spare {
         T* block = nullptr;
         Spare() = default;
