@@ -203,7 +203,8 @@ constexpr auto changes_of_0_3 = std::to_array<DefaultChange>({
      .subject = "Spring: a failure that committed nothing",
      .level = DefaultChange::Level::operation,
      .before = "An unlisted exception blocks the key, and a returned failure is replayed.",
-     .after = "[A retry runs](upgrade-older.md#failures-of-undeclared-methods), even after an effect outside the database.",
+     .after =
+         "[A retry runs](upgrade-older.md#failures-of-undeclared-methods), even after an effect outside the database.",
      .to_override = "`mode: execute`"},
     {.flag = NEBIS_FLAG(holds_unknown_after_rollback),
      .subject = "Spring and C: an unknown outcome in the program's own transaction",
@@ -304,8 +305,7 @@ constexpr auto changes_of_0_4 = std::to_array<DefaultChange>({
     {.flag = NEBIS_FLAG(uses_declared_repeat_rules),
      .subject = "Spring: a method with only `mode` or `window`",
      .level = DefaultChange::Level::operation,
-     .before =
-         "It has the [earlier rules](upgrade-older.md#repeats-of-undeclared-methods) for repeats and refusals.",
+     .before = "It has the [earlier rules](upgrade-older.md#repeats-of-undeclared-methods) for repeats and refusals.",
      .after = "It has those of a method that declares its effects.",
      .to_override = "the operation's `defaults`"},
     {.flag = NEBIS_FLAG(requires_store_choice),
@@ -386,10 +386,9 @@ constexpr auto changes_of_0_6 = std::to_array<DefaultChange>({
      .subject = "Spring: a method that Nebis cannot run safely",
      .level = DefaultChange::Level::operation,
      .before = "It runs.",
-     .after =
-         "A listed step without a method stops the start. So do a `suspend` function that returns a `Result`, "
-         "and an unknown class in a failure expression. "
-         "An abandoned request whose login is more than a name resumes only with `runAsCaller`.",
+     .after = "A listed step without a method stops the start. So do a `suspend` function that returns a `Result`, "
+              "and an unknown class in a failure expression. "
+              "An abandoned request whose login is more than a name resumes only with `runAsCaller`.",
      .to_override = "the operation's `defaults`"},
     {.flag = NEBIS_FLAG(frees_failures_without_effect),
      .subject = "A failure without an effect: in Spring with steps, `marksEffectStart` or Seata, and on an `atomic` "
