@@ -76,7 +76,7 @@ class Basics {
     // [handler]
     @ExceptionHandler(IdempotentException.class)
     public Map<String, String> handle(IdempotentException refusal) {
-        return Map.of("error", refusal.getProblem(), "message", refusal.getMessage());
+        return Map.of("error", refusal.getProblem()); // the message is for your log
     }
     // [/handler]
 

@@ -34,7 +34,8 @@ class StockTest extends ShopFixture {
         setStock(10);
         assertThat(deduct("admin-1", "line", 2).code()).isEqualTo(200);
         assertThat(deduct("admin-2", "line", 2).code()).isEqualTo(200);
-        assertThat(deduct("admin-2", "line", 3).data()).isEqualTo("mismatch");
+        assertThat(deduct("admin-2", "line", 3))
+                .isEqualTo(new R<>(409, "Please check the result before you submit again.", "mismatch"));
         assertThat(stock()).isEqualTo(8);
     }
 

@@ -16,7 +16,8 @@ class ErrorAdvice {
     // [refusals]
     @ExceptionHandler(IdempotentException.class)
     R<String> refused(IdempotentException refusal) {
-        return new R<>(409, refusal.getMessage(), refusal.getProblem());
+        LOG.info("Refused: {}", refusal.getMessage()); // may name your database
+        return new R<>(409, "Please check the result before you submit again.", refusal.getProblem());
     }
     // [/refusals]
 
