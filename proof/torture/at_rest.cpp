@@ -30,9 +30,10 @@ void look_at(int instance, HttpTarget& target, Evidence& evidence, proof::Remain
         remains.figure(name, proof::sum_of(metrics, name), 0);
     remains.figure("nebis_processing_records", proof::sum_of(metrics, "nebis_processing_records"),
                    evidence.count(RecordStatus::processing));
-    remains.figure("nebis_unknown_records",
-                   proof::sum_of(metrics, "nebis_unknown_records") + proof::sum_of(metrics, "nebis_unfinished_records"),
-                   evidence.count(RecordStatus::unknown));
+    std::int64_t unknown = 0;  // each UNKNOWN row is in one of these gauges
+    for (const char* const name : {"nebis_unknown_records", "nebis_unfinished_records", "nebis_standing_records"})
+        unknown += proof::sum_of(metrics, name);
+    remains.figure("nebis_unknown_records", unknown, evidence.count(RecordStatus::unknown));
     // Whether it ever heard of a call that has no answer nobody knows.
     const std::int64_t told = proof::requests_of(metrics);
     remains.figure("nebis_requests_total", told, std::clamp(told, asked.answered, asked.sent));

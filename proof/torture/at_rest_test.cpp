@@ -2,6 +2,7 @@
 #include "at_rest.hpp"
 
 #include "order_services.hpp"
+#include "support/eventually.hpp"
 #include "support/tcp_client.hpp"
 
 #include <gmock/gmock.h>
@@ -45,6 +46,20 @@ TEST_P(AtRest, I15_counters_and_gauges_say_what_was_counted_outside) {
     one.logical = proof::logical_id(1);
     EXPECT_EQ(nobody_counts.ask(one).said, proof::Said::success);
     EXPECT_THAT(wrong(500ms), ElementsAre(15));
+}
+
+TEST_P(AtRest, I15_a_checkout_that_is_refused_after_its_deposit_is_counted) {
+    Ask checkout{.key = "checkout", .order = false, .logical = proof::logical_id(2), .patience = 30s, .steps = true};
+    const auto ends_as = [&](proof::Said said) {
+        return test::eventually([&] { return target.ask(checkout).said == said; }, 30s);
+    };
+    start(0, "before", "in-handler:1");  // between the two steps
+    ASSERT_TRUE(ends_as(proof::Said::lost));
+    start(0);
+    checkout.bank_mode = "refuse";
+    ASSERT_TRUE(ends_as(proof::Said::rejected));
+    EXPECT_EQ(evidence->count(RecordStatus::unknown), 1) << "the entry for the deposit";
+    EXPECT_THAT(wrong(20s), IsEmpty());
 }
 
 TEST_P(AtRest, I16_connections_and_locks_that_stay_are_found) {

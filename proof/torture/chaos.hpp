@@ -62,6 +62,7 @@ public:
     /// Nobody but us may end an instance. **Errors**: throws when one ended by itself.
     shop::Child& living(int instance);
     Papers papers() const { return services_.papers(); }
+    bool allows_corrections(const proof::KeyHistory& history) const { return services_.allows_corrections(history); }
     const std::vector<proof::Fault>& faults() const noexcept { return faults_; }
     const std::map<std::string, int>& tally() const noexcept { return tally_; }
     /// Points at which nobody died yet, with a space before each.

@@ -31,7 +31,7 @@ std::vector<std::array<Release, 2>> upgrade_stages(const Options& options) {
     if (options.upgrade_from.empty()) return {};
     const Release old{options.upgrade_from};
     const Release careful{{}, {"--set", "request-hash-scheme=" + std::to_string(options.previous_scheme)}};
-    const Release plain, current{{}, {"--set", "defaults=0.6"}};
+    const Release plain, current{.newest_defaults = true};
     return {{old, old},         {careful, old},   {careful, careful}, {old, careful},   {old, old},
             {careful, careful}, {plain, careful}, {plain, plain},     {current, plain}, {current, current}};
 }

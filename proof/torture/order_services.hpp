@@ -65,7 +65,11 @@ protected:
     void expect_clean() {
         proof::keep(std::string("order-services-") + GetParam(), histories);
         proof::Verdict verdict;
-        for (const auto& [key, history] : histories) verdict.add(history, {faults, true, true});
+        proof::Circumstances run{faults, true, true};
+        for (const auto& [key, history] : histories) {
+            run.corrected_requests = services.allows_corrections(history);
+            verdict.add(history, run);
+        }
         for (const auto& one : verdict.violations)
             ADD_FAILURE() << "I" << one.invariant << " " << one.key << ": " << one.what;
     }

@@ -97,6 +97,11 @@ std::int64_t Services::dated_beside(int instance) const {
     return ::timegm(&shown) - std::time(nullptr);
 }
 
+bool Services::allows_corrections(const proof::KeyHistory& history) const {
+    if (options_.gateway) return true;  // the default of `credential-bound`
+    return history.atomic && (options_.newest_defaults || releases_[0].newest_defaults || releases_[1].newest_defaults);
+}
+
 void Services::reload(int number) {
     gateways_.value().reload(number, instance(number), options_.start_timeout);
     if (const auto broken = target_.asked(number).broken; broken > 0)
@@ -118,7 +123,7 @@ int Services::start(int instance, const std::string& claim, const std::string& d
         const auto faketime = with_faketime(clock_of(instance));
         command.insert(command.end(), faketime.begin(), faketime.end());
     }
-    const auto& [program, arguments] = release(instance);
+    const auto& [program, arguments, newest_defaults] = release(instance);
     const std::vector<std::string> service = {program.empty() ? shop::beside_me("nebis-torture-service") : program,
                                               "--listen",
                                               host + ":0",
@@ -135,6 +140,7 @@ int Services::start(int instance, const std::string& claim, const std::string& d
     command.insert(command.end(), engines.begin(), engines.end());
     command.insert(command.end(), options_.more.begin(), options_.more.end());
     command.insert(command.end(), arguments.begin(), arguments.end());
+    if (newest_defaults) command.insert(command.end(), {"--set", "defaults=0.6"});
     if (!die_at.empty()) command.insert(command.end(), {"--die-at", die_at});
     const std::string log = folder_ / ("instance" + std::to_string(instance) + ".log");
     auto& slot = instances_.at(static_cast<std::size_t>(instance));

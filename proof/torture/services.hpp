@@ -32,6 +32,7 @@ struct ServicesOptions {
 struct Release {
     std::string program = {};  ///< empty: this build
     std::vector<std::string> arguments = {};
+    bool newest_defaults = false;
     friend bool operator==(const Release&, const Release&) = default;
 };
 
@@ -47,6 +48,8 @@ public:
     int start(int instance, const std::string& claim, const std::string& die_at = {});
     /// What the instance runs from its next start on.
     Release& release(int instance) { return releases_.at(static_cast<std::size_t>(instance)); }
+    /// Whether a request with another payload may replace a FAIL record of this key.
+    bool allows_corrections(const proof::KeyHistory& history) const;
     /// Reloads a gateway. Throws if it fails to, or if it has closed a connection without a response since its start.
     void reload(int instance);
     /// All of them and the bank. What they wrote is in the folder, in `*.log`.

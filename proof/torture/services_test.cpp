@@ -68,6 +68,38 @@ TEST_P(OrderServices, faults_5_and_6_killed_once_its_finish_was_sent_or_reported
     for (const auto& [key, history] : histories) EXPECT_TRUE(history.calls.back().replayed) << key;
 }
 
+using CorrectedOrders = OrderServices;
+
+TEST_P(CorrectedOrders, another_payload_replaces_a_failed_order_but_not_a_failed_payment) {
+    services.release(0).arguments = {"--orders", "fail"};
+    start(0);
+    start(1);
+    faults.push_back({now_micros(), now_micros() + std::chrono::microseconds(240s).count()});
+    proof::KeyHistory &order = histories["order"], &payment = histories["payment"];
+    order.key = "order";
+    order.atomic = true;
+    payment.key = "payment";
+    const auto send = [&](proof::KeyHistory& history, const std::string& payload) {
+        const Ask request{
+            .key = history.key, .order = history.atomic, .logical = payload, .bank_mode = "busy", .instance = 1};
+        history.calls.push_back(target.ask(request));
+        return history.calls.back().said;
+    };
+
+    ASSERT_TRUE(eventually([&] { return asks_for_retry(ask(order, 0)) && evidence->count(RecordStatus::fail) == 1; }));
+    EXPECT_TRUE(eventually([&] { return send(order, proof::logical_id(3)) == Said::success; }));
+
+    ASSERT_TRUE(eventually([&] { return send(payment, logical_of(payment.key)) == Said::not_executed; }));
+    EXPECT_TRUE(eventually([&] { return send(payment, proof::logical_id(4)) == Said::mismatch; }));
+    EXPECT_FALSE(services.allows_corrections(payment));
+    EXPECT_TRUE(eventually([&] { return ask(payment, 1) == Said::success; }));
+
+    evidence->complete(histories, remember);
+    EXPECT_EQ(order.effects.size(), 1U);
+    EXPECT_EQ(payment.effects.size(), 1U);
+    expect_clean();
+}
+
 bool is_stopped(pid_t pid) {
     std::ifstream stat("/proc/" + std::to_string(pid) + "/stat");
     std::string number, name, state;
@@ -229,6 +261,7 @@ TEST_P(WrongClocks, fault_44_of_instances_an_hour_off_standing_and_jumping_chang
 }
 
 INSTANTIATE_TEST_SUITE_P(On, OrderServices, testing::Values("sqlite", "postgres", "mysql"), name_of);
+INSTANTIATE_TEST_SUITE_P(On, CorrectedOrders, testing::Values("postgres"), name_of);
 INSTANTIATE_TEST_SUITE_P(On, Purges, testing::Values("sqlite"), name_of);
 INSTANTIATE_TEST_SUITE_P(On, RollingRestart, testing::Values("sqlite", "postgres", "mysql"), name_of);
 INSTANTIATE_TEST_SUITE_P(On, WrongClocks, testing::Values("postgres", "mysql"), name_of);

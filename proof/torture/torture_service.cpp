@@ -5,7 +5,7 @@
 // With `--leak` it leaks whatever it can, its settings' secrets too, so that somebody can prove to notice.
 // `--records` names a store that takes payments only (parts.hpp); `--locks etcd=host:port,…` (or
 // `zookeeper=…`) is what stands in front. `--diary file` is where it writes down its transactions (diary.hpp).
-// Operators may purge (operators_door.hpp).
+// Operators may purge (operators_door.hpp). With `--orders fail`, the handler of every order throws.
 #include "base/failpoint.hpp"
 #include "call.hpp"
 #include "checkouts.hpp"
@@ -98,14 +98,16 @@ int main(int argc, char** argv) {
                 trap(passed);
             });
         const std::string records = take(arguments, "--records"), locks = take(arguments, "--locks");
+        const bool orders_fail = take(arguments, "--orders") == "fail";
         const bool leaks = takes_leak(arguments);
         auto settings = shop::parse(static_cast<int>(arguments.size()), arguments.data());
         if (!records.empty()) settings.order_book = [&] { return nebis::torture::payments_only(records); };
         if (!locks.empty()) settings.gate = [&] { return nebis::torture::lock_gate(locks); };
         if (leaks) std::cerr << "settings: " << std::ifstream(settings.config).rdbuf() << std::endl;
-        settings.packing = [&diary, leaks, bank = shop::Endpoint::parse(settings.bank)](const auto& execution) {
+        settings.packing = [&, bank = shop::Endpoint::parse(settings.bank)](const auto& execution) {
             diary.holds(execution);
             nebis::base::failpoint("in-handler");
+            if (orders_fail) throw std::runtime_error("the service runs with --orders fail");
             if (leaks) leak(bank);
         };
         settings.paying = [] { nebis::base::failpoint("before-payment"); };

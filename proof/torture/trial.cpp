@@ -97,11 +97,11 @@ bool Trial::judge() {
     evidence_->complete(history, forget_after);
     proof::Circumstances circumstances{chaos_.faults(), true, true, Chaos::recovery.count()};
     circumstances.purged_lives = purged_lives(options_).count();
-    circumstances.corrected_requests = options_.chaos.services.gateway;  // the default of `credential-bound`
     const auto stalls = pulse_.faults();
     circumstances.faults.insert(circumstances.faults.end(), stalls.begin(), stalls.end());
     proof::Verdict verdict;
     for (const auto& [key, of_key] : history) {
+        circumstances.corrected_requests = chaos_.allows_corrections(of_key);
         verdict.add(of_key, circumstances);
         unknown_.add(of_key);
         taken_over_ += static_cast<std::size_t>(std::ranges::count_if(of_key.rows, was_taken_over));
