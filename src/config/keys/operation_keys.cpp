@@ -190,7 +190,8 @@ std::vector<Row> operation_rows() {
          .choices = {"automatic", "allow", "refuse"},
          .about = "Whether a different request may use a key whose last attempt failed without any effect (FAIL). "
                   "`automatic` allows it if the key comes from a key expression or from key fields, because the client "
-                  "has no other key to use. `refuse` answers with a mismatch."},
+                  "has no other key to use. Under `defaults: \"0.6\"`, it also allows it on an `atomic` C++ route. "
+                  "`refuse` answers with a mismatch."},
         {.path = "raw-bodies",
          .field = [](T& t) -> Field { return &t.operation.raw_bodies; },
          .kind = Kind::flag,
