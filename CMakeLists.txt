@@ -1,4 +1,7 @@
 cmake_minimum_required(VERSION 3.25)
+if(NEBIS_COMPILERS)
+    include(cmake/NebisCompiler.cmake)
+endif()
 project(Nebis VERSION 0.6.0 LANGUAGES CXX
         DESCRIPTION "Makes requests idempotent: one key, one effect, one answer")
 
@@ -7,7 +10,7 @@ include(GNUInstallDirs)
 option(NEBIS_INSTALL "Generate the install rules" ${PROJECT_IS_TOP_LEVEL})
 option(NEBIS_PORTABLE "Build only the portable library; tools/portable sets it" OFF)
 option(NEBIS_SPRING_ONLY "Build only the native library of the Spring starter; `make install-spring` sets it" OFF)
-set(NEBIS_WERROR OFF CACHE STRING "Warnings are errors: ON, OFF, or AUTO for only with the compiler of CI")
+set(NEBIS_WERROR OFF CACHE STRING "Warnings are errors: ON, OFF, or AUTO for only with the compilers of CI")
 option(NEBIS_COVERAGE "Instrument for gcov" OFF)
 set(NEBIS_SANITIZE "" CACHE STRING "Sanitizers, as -fsanitize= takes them")
 
@@ -28,6 +31,10 @@ endif()
 
 nebis_core()
 add_subdirectory(src)
+add_subdirectory(drivers/locks/local)  # an installed component must follow those that it needs
+if(NOT NEBIS_PORTABLE)
+    add_subdirectory(drivers/linked)
+endif()
 add_subdirectory(adapters)
 add_subdirectory(drivers)
 if(NEBIS_BUILD_C_API)
@@ -56,8 +63,8 @@ endif()
 if(NEBIS_PORTABLE)
     add_subdirectory(tests/platform_layer)
 endif()
-# A header that clang precompiled holds its clone's path, so a new clone would find none of its objects in ccache.
-if(PROJECT_IS_TOP_LEVEL AND NEBIS_BATCHES AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND NOT NEBIS_COVERAGE)
+if(PROJECT_IS_TOP_LEVEL AND NEBIS_BATCHES AND CMAKE_CXX_COMPILER_ID MATCHES "^(GNU|Clang)$" AND NOT NEBIS_COVERAGE
+   AND NOT NEBIS_PORTABLE)
     add_subdirectory(cmake/precompiled)
 endif()
 

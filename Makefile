@@ -17,7 +17,10 @@ FIXED  := $(shell setarch -R true 2>/dev/null && echo setarch -R)
 
 GROUPS  = $(shell sed -n 's/^    "\([a-z]*\) .*/\1/p' cmake/NebisGroups.cmake)
 
-BUILD   = cmake --preset $(1) >/dev/null && cmake --build --preset $(1) -j$(JOBS)
+# $(call CONFIGURE,PRESET,FOLDER): CMake reads CXX only in a new build folder, so another CXX starts afresh.
+USER_CXX  = $(if $(filter default,$(origin CXX)),,$(CXX))
+CONFIGURE = cmake --preset $(1)$(shell grep -qsxF 'NEBIS_CXX:INTERNAL=$(USER_CXX)' build/$(or $(2),$(1))/CMakeCache.txt || echo ' --fresh')
+BUILD     = $(call CONFIGURE,$(1)) >/dev/null && cmake --build --preset $(1) -j$(JOBS)
 
 # $(call TEST_TIER,N): builds and runs one tier of the tests, then searches their output for planted secrets.
 define TEST_TIER
@@ -27,8 +30,8 @@ build/$(PRESET)/bin/nebis-find-secrets build/$(PRESET)/Testing/Temporary/LastTes
 endef
 
 # `run`, `example` and `run-orders` have a build folder of their own, configured without the parts that need more packages.
-# It is not optimized, so that it builds sooner; PRESET=release is. The argument, ON or OFF, is for all drivers but SQLite.
-BUILD_RUN = cmake --preset $(PRESET) -B build/$(PRESET)-run -DCMAKE_CXX_FLAGS_DEBUG=-O0 -DNEBIS_WERROR=OFF -DNEBIS_BUILD_DEMO=ON \
+# `make test` finds its objects in ccache. The argument, ON or OFF, is for all drivers but SQLite.
+BUILD_RUN = $(call CONFIGURE,$(PRESET),$(PRESET)-run) -B build/$(PRESET)-run -DNEBIS_WERROR=OFF -DNEBIS_BUILD_DEMO=ON \
 	$(foreach part,TESTS PROOF BENCH CONFORMANCE,-DNEBIS_BUILD_$(part)=OFF) -DNEBIS_WITH_MONGODB=OFF \
 	$(foreach driver,MYSQL POSTGRES REDIS ETCD ZOOKEEPER DTM ELASTICSEARCH,-DNEBIS_WITH_$(driver)=$(1)) >/dev/null \
 	&& cmake --build build/$(PRESET)-run -j$(JOBS)
@@ -72,7 +75,7 @@ fmt:  ## Format the sources, and update the links to tests in the documents
 lint:  ## Check the formatting, and run the linters and the repository's own checks
 	@tools/deps lint
 	@tools/newer-libraries
-	@cmake --preset dev >/dev/null
+	@$(call CONFIGURE,dev) >/dev/null
 	@tools/lint/all
 
 # With ARGS no package is installed: the caller chooses the drivers and provides their libraries.
@@ -134,7 +137,7 @@ deps:  ## Install the Debian 12 packages for all tests and linters
 
 install-spring:  ## Install the Spring starters and the crash test into the local Maven repository
 	@tools/deps spring
-	cmake --preset install -DNEBIS_SPRING_ONLY=ON >/dev/null && cmake --build build/install -j$(JOBS) --target nebis_jni
+	$(call CONFIGURE,install) -DNEBIS_SPRING_ONLY=ON >/dev/null && cmake --build build/install -j$(JOBS) --target nebis_jni
 	tools/install-spring --library build/install/lib/libnebis_jni.so $(ARGS)
 
 # The Debian packages have every component, so a missing library must fail their build.
@@ -147,7 +150,7 @@ ifeq ($(ARGS),middleware)
 else
 	@tools/deps package
 	tools/package build/install $(ARGS) --check
-	cmake --fresh --preset install -DCMAKE_INSTALL_PREFIX=/usr $(if $(PACKS_DEBS),$(ALL_PARTS)) >/dev/null
+	CXX= cmake --fresh --preset install -DCMAKE_INSTALL_PREFIX=/usr $(if $(PACKS_DEBS),$(ALL_PARTS)) >/dev/null
 	cmake --build build/install -j$(JOBS) $(if $(filter debs tarball image,$(ARGS)),,$(if $(filter jar,$(ARGS)),--target nebis_jni))
 endif
 	rm -rf build/packages
@@ -171,8 +174,12 @@ else
 	tools/run-ctest --tier 2 --group $(GROUP) $(PRESET) -j$(TESTS)
 endif
 
+test-long: PRESET = gcc
 test-long: deps  ## Run the long tests: torture, soak, broker chaos, mutations and builds of other projects
 	$(call TEST_TIER,3)
+
+test-gcc: test-gcc-build  ## Compile the product with g++, as a release does, and run the gateway's tests on it
+	tools/run-ctest --tier 1 gcc -j$(TESTS) -R '^gateway[.]'
 
 sanitize: deps  ## Run the unit, race and kill tests under ThreadSanitizer, then AddressSanitizer and UBSan
 	$(call BUILD,tsan)
@@ -184,7 +191,10 @@ sanitize-quick: sanitize-quick-build  ## Run the race tests under ThreadSanitize
 	$(FIXED) tools/run-ctest tsan-race -j$(TESTS)
 	$(FIXED) tools/run-ctest asan-parser -j$(TESTS)
 
-.PHONY: test-rest-build sanitize-quick-build
+.PHONY: test-rest-build test-gcc-build sanitize-quick-build
+test-gcc-build: deps
+	$(call BUILD,gcc) --target nebis_libraries nebis nebis_jni
+
 test-rest-build: deps
 	$(call BUILD,$(PRESET)) --target tier2_tests
 
@@ -220,7 +230,7 @@ test-platforms:  ## Build the starter for all platforms, and test it under Wine 
 test-newest: deps  ## Build and run the unit tests with conda-forge's newest g++, clang and Boost (ARGS=clang++: one compiler)
 	JOBS=$(JOBS) tools/test-newest $(ARGS)
 
-test-systems:  ## Run the README's commands in a clean Debian 13 (needs root; ARGS=--resume: continue after a failure)
+test-systems:  ## Run the README's commands in a clean Debian 12 and 13 (needs root; ARGS=--resume: continue after a failure)
 	@tools/deps systems
 	tools/test-systems $(ARGS)
 
@@ -263,6 +273,7 @@ soak: deps  ## Run the torture for T seconds and watch for resource leaks (T=300
 	$(call BUILD,release) --target nebis-soak
 	build/release/bin/nebis-soak --time $(T) $(if $(STORE),--store $(STORE)) $(if $(GATE),--gate $(GATE)) $(ARGS)
 
+chaos: PRESET = gcc
 chaos: build  ## Run the tests of the faults in proof/coverage.md, and those labelled long
 	tools/chaos build/$(PRESET) $(ARGS)
 

@@ -161,7 +161,13 @@ if(NEBIS_BUILD_DASHBOARD)
         unset(NEBIS_NODE CACHE)  # the next run looks again
         unset(NEBIS_NPM CACHE)
     endif()
-    nebis_needs_("nodejs (18 or newer) npm" FOUND NEBIS_NODE NEBIS_NPM UNLESS NEBIS_BUILD_DASHBOARD)
+    nebis_needs_("nodejs (18 or newer)" FOUND NEBIS_NODE UNLESS NEBIS_BUILD_DASHBOARD)
+    if(NOT NEBIS_NPM)  # for dashboard/download.mjs
+        find_path(NEBIS_NODE_MODULES registry-auth-token/package.json PATHS /usr/share/nodejs)
+        find_program(NEBIS_CURL curl)
+        nebis_needs_("npm (or curl and node-registry-auth-token)" FOUND NEBIS_NODE_MODULES NEBIS_CURL
+                     UNLESS NEBIS_BUILD_DASHBOARD)
+    endif()
 endif()
 
 # ---- adapters with a library of their own. `make test` needs none of them; `make test-all` fails if one is left out.

@@ -32,6 +32,9 @@ set(NEBIS_BEYOND_C_API
 function(nebis_library target type)
     foreach(source IN LISTS ARGN)
         nebis_kind_of_(kind "${source}")
+        if(NEBIS_LARGE_BATCHES AND NOT NEBIS_C_API_ONLY)
+            set(kind plain)
+        endif()
         list(APPEND sources_${kind} "${source}")
     endforeach()
     # The extra kinds come last, so that builds with and without them share their other objects.
@@ -58,6 +61,7 @@ function(nebis_library target type)
         target_link_libraries(${part} PRIVATE $<BUILD_INTERFACE:nebis_flags>)
         nebis_position_independent_(${part})
         nebis_optimize(${part} ${kind})
+        nebis_build_on_demand_(${part})
         set_property(TARGET ${target} APPEND PROPERTY NEBIS_OBJECTS $<TARGET_OBJECTS:${part}>)
     endforeach()
 endfunction()
@@ -98,6 +102,13 @@ function(nebis_kind_of_ result source)
         endif()
     endforeach()
     set(${result} ${kind} PARENT_SCOPE)
+endfunction()
+
+# A project that takes Nebis in builds only the libraries that it links, unless it installs them all.
+function(nebis_build_on_demand_ target)
+    if(NOT PROJECT_IS_TOP_LEVEL AND NOT NEBIS_INSTALL)
+        set_target_properties(${target} PROPERTIES EXCLUDE_FROM_ALL ON)
+    endif()
 endfunction()
 
 # Users link the static libraries into shared objects. Without the second option, -fPIC would keep the compiler from

@@ -37,6 +37,7 @@ function(nebis_core)
     add_library(nebis_core STATIC)
     add_library(Nebis::core ALIAS nebis_core)
     set_target_properties(nebis_core PROPERTIES EXPORT_NAME core)
+    nebis_build_on_demand_(nebis_core)
     target_include_directories(nebis_core PUBLIC "$<BUILD_INTERFACE:${Nebis_SOURCE_DIR}/include>"
                                                  "$<BUILD_INTERFACE:${Nebis_SOURCE_DIR}/adapters/libraries/include>"
                                                  "$<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>")
@@ -47,13 +48,20 @@ function(nebis_core)
 endfunction()
 
 # nebis_driver(<name> EXPORT <component> SOURCES <cpp>... [LINK <library>...] [PRIVATE_LINK <library>...]
-#              [NEEDS <component>...] [PACKAGES <find_package arguments, one quoted string each>...])
+#              [NEEDS <component>...] [PACKAGES <find_package arguments, one quoted string each>...]
+#              [REGISTERS <namespace>::<function>])
 # Makes the static library nebis_<name>, exported as Nebis::<component>: a store, lock, adapter, a client that
 # several of them share, the starter or the conformance suites. Its public headers are in include/ beside its
 # CMakeLists.txt. It links Nebis::core; NEEDS links other components too: any for the starter, drivers/common/ for drivers.
+# REGISTERS names the function that adds it to `Drivers`, for `Engine::open(file)` without the starter; see drivers/linked/.
 function(nebis_driver name)
-    cmake_parse_arguments(PARSE_ARGV 1 arg "" "EXPORT" "SOURCES;LINK;PRIVATE_LINK;NEEDS;PACKAGES")
+    cmake_parse_arguments(PARSE_ARGV 1 arg "" "EXPORT;REGISTERS" "SOURCES;LINK;PRIVATE_LINK;NEEDS;PACKAGES")
     nebis_check_arguments_("nebis_driver(${name})")
+    if(arg_REGISTERS AND NOT NEBIS_PORTABLE)
+        nebis_keep_function_(flag ${arg_REGISTERS})
+        list(APPEND arg_LINK ${flag})
+        list(APPEND arg_NEEDS linked_drivers)
+    endif()
     set(target nebis_${name})
     nebis_library(${target} STATIC ${arg_SOURCES})
     add_library(Nebis::${arg_EXPORT} ALIAS ${target})
@@ -288,6 +296,17 @@ macro(nebis_check_arguments_ who)
     endif()
 endmacro()
 
+# Sets `result` to the linker flag that takes nebis::<namespace>::<function>(Drivers&) from its static library.
+function(nebis_keep_function_ result function)
+    string(REPLACE "::" ";" names "nebis::${function}")
+    set(symbol _ZN)
+    foreach(name IN LISTS names)
+        string(LENGTH ${name} length)
+        string(APPEND symbol ${length}${name})
+    endforeach()
+    set(${result} "-Wl,--undefined=${symbol}ERNS_7DriversE" PARENT_SCOPE)
+endfunction()
+
 # Tier 1 works without the optional parts. The given targets fail instead, so that no suite is left out unnoticed.
 function(nebis_require_all_parts_)
     set(missing "")
@@ -313,7 +332,7 @@ function(nebis_require_all_parts_)
     endforeach()
 endfunction()
 
-# Sanitized programs are slow, so the limits grow with them.
+# Sanitized and unoptimized programs are slow, so the limits grow with them.
 macro(nebis_test_defaults_)
     if(NOT arg_LABELS)
         message(FATAL_ERROR "${name}: a test needs LABELS")
@@ -341,6 +360,8 @@ macro(nebis_test_defaults_)
     endif()
     if(NEBIS_SANITIZE)
         math(EXPR arg_TIMEOUT "${arg_TIMEOUT} * 4")
+    elseif(CMAKE_CXX_FLAGS_DEBUG MATCHES "-O0" AND CMAKE_BUILD_TYPE STREQUAL "Debug")
+        math(EXPR arg_TIMEOUT "${arg_TIMEOUT} * 2")
     endif()
     # ctest starts tests in order of cost, and a fresh build has no measured times, so the time limit stands in for them.
     # Tests that take several of ctest's places go first: later, smaller tests would take each place that comes free.

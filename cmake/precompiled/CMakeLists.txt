@@ -1,6 +1,6 @@
 # Precompiles the standard library, Boost.JSON and GoogleTest for every target that links nebis_flags. A compiler accepts
 # only a header that was compiled with the same flags, so there is one for each set of flags. None of our own headers is
-# included: what is precompiled never changes, and clones share it through ccache.
+# included: what is precompiled never changes.
 # This is a folder of its own because `cmake --fresh` deletes the objects of the root folder.
 
 set(common_headers <algorithm> <array> <atomic> <charconv> <chrono> <condition_variable> <deque> <filesystem> <fstream>
@@ -15,6 +15,13 @@ if(TARGET re2::re2)
     list(REMOVE_ITEM re2_options -pthread)
     set_property(TARGET re2::re2 PROPERTY INTERFACE_COMPILE_OPTIONS ${re2_options})
 endif()
+
+# A header that clang precompiled holds the path of its build folder, so each folder makes its own. To share the objects
+# that use it, ccache hashes the .sum file in its place. It still hashes each header that a source includes.
+function(nebis_keep_out_of_ccache_ owner headers)
+    set_target_properties(${owner} PROPERTIES CXX_COMPILER_LAUNCHER "")
+    file(CONFIGURE OUTPUT "CMakeFiles/${owner}.dir/cmake_pch.hxx.pch.sum" CONTENT "${headers}")
+endfunction()
 
 function(nebis_use_precompiled_headers_ target)
     get_property(options TARGET ${target} PROPERTY COMPILE_OPTIONS)
@@ -42,6 +49,9 @@ function(nebis_use_precompiled_headers_ target)
                                                   POSITION_INDEPENDENT_CODE "${position_independent}")
         target_link_libraries(${owner} PRIVATE nebis_flags ${libraries})
         target_precompile_headers(${owner} PRIVATE ${headers})
+        if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_CXX_COMPILER_LAUNCHER MATCHES "CCACHE_PCH_EXTSUM")
+            nebis_keep_out_of_ccache_(${owner} "${headers}")
+        endif()
     endif()
     target_compile_definitions(${target} PRIVATE $<TARGET_PROPERTY:Boost::json,INTERFACE_COMPILE_DEFINITIONS>)
     target_include_directories(${target} SYSTEM PRIVATE $<TARGET_PROPERTY:Boost::json,INTERFACE_INCLUDE_DIRECTORIES>)

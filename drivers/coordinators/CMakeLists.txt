@@ -12,5 +12,6 @@ if(NOT NEBIS_PORTABLE)
                         seata/witness_cleaner.cpp seata/witness_tables.cpp)
     list(APPEND definitions NEBIS_WITH_SEATA)
 endif()
-nebis_driver(coordinators EXPORT coordinators SOURCES ${sources} PRIVATE_LINK Threads::Threads PACKAGES Threads ${needs})
+nebis_driver(coordinators EXPORT coordinators REGISTERS coordinators::add_to
+    SOURCES ${sources} PRIVATE_LINK Threads::Threads PACKAGES Threads ${needs})
 target_compile_definitions(nebis_coordinators PRIVATE ${definitions})

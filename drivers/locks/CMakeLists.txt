@@ -1,7 +1,6 @@
 if(NEBIS_WITH_ETCD)
     add_subdirectory(etcd)
 endif()
-add_subdirectory(local)
 if(NEBIS_WITH_REDIS OR NEBIS_PORTABLE)
     add_subdirectory(redis)
 endif()

@@ -103,7 +103,8 @@ public:
         std::function<void(const std::string& line)> log = {};  ///< receives JSON log lines; default: stderr
     };
 
-    /// Opens an engine from a configuration file with the standard drivers. Link `Nebis::starter` to use it.
+    /// Opens an engine from a configuration file with the drivers that the program links, such as `Nebis::sqlite`.
+    /// `Nebis::starter` has them all.
     /// **Errors**: `misconfigured`, with the file, line and column of an invalid setting, or with the remedy for a
     /// missing dependency.
     static Result<Engine> open(const std::string& file, OpenOptions options = {});

@@ -13,7 +13,11 @@ foreach(program IN ITEMS compat_user compat_user_0_2 compat_user_0_3 compat_user
     set_target_properties(${program} PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
 endforeach()
 
+# The runs of the last two releases also use the programs of all earlier ones.
 function(nebis_compat_test release part)
+    if(release VERSION_LESS 0.5.0)
+        set(NEBIS_TIER 2)
+    endif()
     nebis_script_test(compat.${release}.${part}
         COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/run" $<TARGET_FILE_DIR:nebis> ${release} ${part}
         NEEDS compat_user compat_user_0_2 compat_user_0_3 compat_user_0_4 compat_user_0_5 compat_user_0_6 nebis_c

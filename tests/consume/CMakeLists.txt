@@ -13,6 +13,7 @@ nebis_script_test(consume.add_subdirectory
     LABELS integration TIMEOUT 900 TIER 3)
 set(recipes "${CMAKE_CURRENT_SOURCE_DIR}/recipes_test.py" "${Nebis_BINARY_DIR}")
 nebis_script_test(consume.recipes COMMAND ${recipes} Installed NEEDS ${installed} nebis_c LABELS integration TIMEOUT 600)
+nebis_script_test(consume.default_target COMMAND ${recipes} DefaultTarget LABELS integration TIMEOUT 300)
 nebis_script_test(consume.fetch_content COMMAND ${recipes} FromSource.test_fetch_content LABELS long TIMEOUT 3600 PROCESSORS 2)
 nebis_script_test(consume.installed_examples COMMAND ${recipes} InstalledExamples NEEDS ${installed} nebis_c
                   LABELS long TIMEOUT 1200)

@@ -110,11 +110,57 @@ class Installed(WithPrefix):
         self.shell(install_recipe("pkg-config")[0])
         self.assert_charges_once("./a.out")
 
+    def test_pkg_config_with_only_sqlite(self):
+        self.environment["PKG_CONFIG_PATH"] = str(next(self.prefix.rglob("pkgconfig")))
+        self.shell("g++ -std=c++20 -c charge.cpp $(pkg-config --cflags nebis-sqlite)")
+        link = "g++ charge.o -Wl,--no-as-needed $(pkg-config --libs {})".format
+        self.shell(link("nebis-sqlite"))
+        self.assert_charges_once("./a.out")
+        self.assertNotRegex(self.shell("ldd a.out"), "lib(pq|mariadb|zookeeper|curl)")
+
+        # Nothing listens on this port, so a driver that is linked fails to connect.
+        self.write("nebis.yaml", "nebis: {idempotent: {datasources: {primary: {driver: postgres, "
+                                 "address: '127.0.0.1:1', user: app, database: app}}}}")
+        self.assertIn("link Nebis::postgres (nebis-postgres in pkg-config)", self.shell("! ./a.out"))
+        for packages in ("nebis-sqlite nebis-postgres", "nebis-sqlite nebis-starter", "nebis-starter nebis-sqlite"):
+            self.shell(link(packages))
+            self.assertRegex(self.shell("! ./a.out"), "(?i)connect", packages)
+
+    def test_cmake_package_with_only_sqlite(self):
+        self.environment["CMAKE_PREFIX_PATH"] += f":{self.prefix}"
+        self.project = self.project.replace("Nebis::starter", "Nebis::sqlite")
+        self.build_with(["set(CMAKE_DISABLE_FIND_PACKAGE_PostgreSQL ON)",
+                         "find_package(Nebis CONFIG REQUIRED COMPONENTS sqlite)"])
+        self.assertNotRegex(self.shell("ldd build/charge"), "lib(pq|mariadb|zookeeper|curl)")
+
     def test_c_compiler(self):
         shutil.copy(ROOT / "examples/c/main.c", self.folder)
         command = blocks("docs/guide/c.md", "sh")[0].splitlines()[1]
         self.shell(command.replace("/opt/nebis", str(self.prefix)))
         self.shell(f"'{ROOT}/examples/expect' '{ROOT}/examples/c' \"$PWD/a.out\"")
+
+
+class DefaultTarget(Recipe):
+    """What a project that takes Nebis in would build. Nothing is compiled."""
+
+    def libraries_built(self, component, options=""):
+        fetch = f'include(FetchContent)\nFetchContent_Declare(Nebis SOURCE_DIR "{ROOT}")\nFetchContent_MakeAvailable(Nebis)'
+        self.write("CMakeLists.txt", self.project.replace(FIND_PACKAGE, fetch).replace("::starter", f"::{component}"))
+        commands = self.shell(f"cmake -S . -B build -G Ninja {options} >/dev/null && ninja -C build -t commands")
+        return set(re.findall(r"libnebis_(\w+)\.a", commands)), commands
+
+    def test_only_what_the_program_links_is_built(self):
+        libraries, commands = self.libraries_built("sqlite")
+        self.assertEqual(libraries, {"core", "store_sqlite", "lock_local", "linked_drivers"})
+        self.assertNotRegex(commands, r"-o \S*/(adapters|drivers/(starter|coordinators|stores/postgres))/")
+
+    def test_the_starter_builds_no_adapter_with_a_client_library(self):
+        libraries, _ = self.libraries_built("starter")
+        self.assertEqual({name for name in libraries if name.startswith("transport")}, {"transport_messaging"})
+
+    def test_a_project_that_installs_nebis_builds_all_of_it(self):
+        libraries, _ = self.libraries_built("sqlite", "-DNEBIS_INSTALL=ON")
+        self.assertLessEqual({"starter", "transport_http", "transport_kafka"}, libraries)
 
 
 class FromSource(Recipe):

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
-"""What the README's targets demand of a system, and how they compile. Nothing is built."""
+"""What the README's targets demand of a system, and how they compile."""
 import json
+import os
 import platform
 import re
 import shlex
@@ -16,13 +17,14 @@ class Configure(unittest.TestCase):
     def setUp(self):
         self.build = Path(self.enterContext(tempfile.TemporaryDirectory()))
 
-    def configure(self, target, hidden=(), exits=0, options=()):
+    def configure(self, target, hidden=(), exits=0, options=(), cxx=""):
         """Runs the target's own CMake command, in another folder and without the hidden packages."""
         recipe = subprocess.check_output(["env", "-u", "MAKEFLAGS", "-u", "ARGS", "make", "-n", target], cwd=ROOT,
                                          text=True)
         command = shlex.split(re.search(r"^cmake [^>\n]*", recipe, re.M)[0])
         command += ["-B", self.build, *options, *(f"-DCMAKE_DISABLE_FIND_PACKAGE_{name}=ON" for name in hidden)]
-        result = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
+        result = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False,
+                                env=os.environ | {"CXX": cxx})
         self.assertEqual(result.returncode, exits, result.stderr)
         return result.stderr
 
@@ -45,8 +47,42 @@ class Configure(unittest.TestCase):
         self.assertEqual(self.commands(), before)
 
     def test_the_warnings_of_another_compiler_are_no_errors(self) -> None:
-        self.configure("test", options=["-DCMAKE_CXX_COMPILER=clang++-14"])
-        self.assertNotIn("-Werror", self.commands()["gateway/gateway.cpp"])
+        other = self.build / "other-c++"
+        other.write_text('#!/bin/sh\nexec g++ -U__GNUC_MINOR__ -D__GNUC_MINOR__=9 "$@"\n')
+        other.chmod(0o755)
+        self.configure("test", cxx=str(other))
+        self.assertIn(f"{other} ", self.commands()["gateway/gateway.cpp"])
+        self.assertNotIn(" -Werror ", self.commands()["gateway/gateway.cpp"])
+
+    def test_ci_compiles_the_product_with_the_compiler_and_batches_of_a_release(self):
+        self.configure("install")
+        release = {source: command.split()[-1] for source, command in self.commands().items()}
+        self.assertIn("/g++ ", self.commands()["gateway/gateway.cpp"])
+        self.configure("test-gcc", options=["--fresh"], cxx="clang++")
+        commands = self.commands()
+        self.assertEqual({source: commands[source].split()[-1] for source in release}, release)
+        self.assertRegex(commands["gateway/gateway.cpp"], r"g\+\+ .* -Werror ")
+
+    def test_another_cxx_configures_afresh(self):
+        def is_fresh(*variables):
+            recipe = subprocess.check_output(["make", "-n", "-f", ROOT / "Makefile", "test", *variables], text=True,
+                                             cwd=self.build, env={"PATH": os.environ["PATH"]}, stderr=subprocess.PIPE)
+            return "--fresh" in recipe
+
+        self.configure("test", options=["-B", self.build / "build/dev"], cxx="g++")
+        self.assertEqual([is_fresh("CXX=g++"), is_fresh("CXX=clang++"), is_fresh()], [False, True, True])
+
+    def test_make_test_finds_the_objects_of_make_run_in_ccache(self):
+        cache = os.environ | {"CCACHE_DIR": str(self.build / "cache")}
+        for target in ("run", "test"):
+            # ccache goes by paths relative to the sources, so these folders lie beside the real ones.
+            folder = self.enterContext(tempfile.TemporaryDirectory(dir=ROOT / "build"))
+            self.configure(target, options=["-B", folder])
+            subprocess.run(["cmake", "--build", folder, "--target", "nebis_protocol"], env=cache, check=True)
+        statistics = dict(line.split() for line in
+                          subprocess.check_output(["ccache", "--print-stats"], env=cache, text=True).splitlines())
+        hits = int(statistics["direct_cache_hit"]) + int(statistics["preprocessed_cache_hit"])
+        self.assertEqual((hits, int(statistics["cache_miss"])), (1, 1))
 
     def test_one_error_names_every_missing_package(self):
         errors = self.configure("test", hidden=["Boost", "PostgreSQL", "rapidcheck", "yaml-cpp"], exits=1)

@@ -15,6 +15,7 @@ HERE = Path(__file__).resolve().parent
 SOURCE = HERE.parents[1]
 MOCKED = ("apt-get", "apt-cache", "dpkg-query", "dpkg-deb", "sudo", "update-rc.d", "invoke-rc.d", "systemctl",
           "pg_ctlcluster")
+NODE = {"nodejs", "node-registry-auth-token", "curl", "ca-certificates"}
 
 
 class Deps(unittest.TestCase):
@@ -59,16 +60,16 @@ class Deps(unittest.TestCase):
         return sorted(path.name for pattern in patterns for path in self.root.glob(pattern))
 
     def test_run_and_install_get_only_libraries_and_build_tools(self):
-        for group in ("run", "install"):
+        for group, quick in (("run", {"clang", "ccache"}), ("install", set())):
             self.machine()
             self.deps(group)
             self.assertLessEqual({"zlib1g-dev", "libboost-json1.81-dev", "libsqlite3-dev"}, self.installed())
             self.assertEqual({name for name in self.installed() if not name.endswith("-dev")},
-                             {"g++", "cmake", "ninja-build", "make", "nodejs", "npm"})
+                             {"g++", "cmake", "ninja-build", "make", *NODE, *quick})
             self.assertEqual("libgtest-dev" in self.installed(), group == "install")
 
     def test_a_node_from_elsewhere_is_kept_if_it_is_new_enough(self):
-        for version, packages in (("v22.1.0", set()), ("v16.20.2", {"nodejs", "npm"})):
+        for version, packages in (("v22.1.0", set()), ("v16.20.2", NODE)):
             self.machine()
             for folder in (self.root / "bin", Path(f"{self.root}{self.root}/bin")):  # on PATH; on the mock machine
                 folder.mkdir(parents=True, exist_ok=True)
@@ -76,7 +77,12 @@ class Deps(unittest.TestCase):
                     (folder / name).write_text(f"#!/bin/sh\necho {version}\n")
                     (folder / name).chmod(0o755)
             self.deps("run")
-            self.assertEqual(self.installed() & {"nodejs", "npm"}, packages)
+            self.assertEqual(self.installed() & {*NODE, "npm"}, packages)
+
+    def test_a_compiler_of_the_user_needs_no_clang(self):
+        self.machine()
+        self.deps("test", CXX="g++")
+        self.assertNotIn("clang", self.installed())
 
     def test_make_targets_ask_for_their_own_group(self):
         environment = {"PATH": os.environ["PATH"]}
@@ -96,7 +102,7 @@ class Deps(unittest.TestCase):
         self.deps("test")
         self.assertLessEqual({"postgresql-15", "mariadb-server", "redis-server", "libgmock-dev", "libhiredis-dev"},
                              self.installed())
-        unwanted = re.compile("jdk|java|maven|rabbitmq|kafka|amqp|golang|chromium|clang|grpc|protobuf|coap|nginx|etcd")
+        unwanted = re.compile("jdk|java|maven|rabbitmq|kafka|amqp|golang|chromium|clang-|npm|grpc|protobuf|coap|nginx|etcd")
         self.assertEqual(list(filter(unwanted.search, self.installed())), [])
 
     def test_the_test_all_group_includes_the_test_and_lint_groups(self):

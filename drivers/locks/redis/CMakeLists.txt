@@ -4,7 +4,7 @@ foreach(script IN ITEMS enter leave renew evict fetch put fill v1_clean v1_look 
 endforeach()
 configure_file(scripts.cpp.in scripts.cpp @ONLY)
 
-nebis_driver(lock_redis EXPORT redis
+nebis_driver(lock_redis EXPORT redis REGISTERS redis::add_to
     SOURCES cache_reader.cpp entry.cpp gate.cpp session.cpp settings.cpp v1.cpp v1_compat.cpp
             "${CMAKE_CURRENT_BINARY_DIR}/scripts.cpp"
     NEEDS redis_client)

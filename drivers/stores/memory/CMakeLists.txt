@@ -1,1 +1,2 @@
-nebis_driver(store_memory EXPORT memory SOURCES store.cpp table.cpp admin_data.cpp)
+nebis_driver(store_memory EXPORT memory REGISTERS memory::add_to
+    SOURCES store.cpp table.cpp admin_data.cpp)

@@ -1,5 +1,5 @@
 # libmongoc is loaded at run time (client/library.hpp), so only its headers are needed here.
-nebis_driver(store_mongodb EXPORT mongodb
+nebis_driver(store_mongodb EXPORT mongodb REGISTERS mongodb::add_to
     SOURCES client/call_scope.cpp client/cluster.cpp client/connect.cpp client/connection.cpp client/document.cpp client/errors.cpp
             client/library.cpp client/url.cpp admin_session.cpp batch.cpp maintenance.cpp migrations.cpp record_document.cpp
             schema.cpp server_checks.cpp session.cpp store.cpp table.cpp transfer.cpp

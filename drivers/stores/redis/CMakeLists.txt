@@ -8,7 +8,7 @@ foreach(script IN ITEMS records search byte_order documents transfer)
 endforeach()
 configure_file(scripts.cpp.in scripts.cpp @ONLY)
 
-nebis_driver(store_redis EXPORT redis_store
+nebis_driver(store_redis EXPORT redis_store REGISTERS redis::add_store_to
     SOURCES script_replies.cpp round_trip.cpp batches.cpp script_calls.cpp backlog.cpp names.cpp row.cpp session.cpp settings.cpp store.cpp maintenance.cpp "${CMAKE_CURRENT_BINARY_DIR}/scripts.cpp"
             admin/admin_session.cpp admin/documents.cpp admin/record_lists.cpp admin/transfer.cpp
     NEEDS redis_client)
