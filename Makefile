@@ -178,8 +178,9 @@ test-long: PRESET = gcc
 test-long: deps  ## Run the long tests: torture, soak, broker chaos, mutations and builds of other projects
 	$(call TEST_TIER,3)
 
-test-gcc: test-gcc-build  ## Compile the product with g++, as a release does, and run the gateway's tests on it
+test-gcc: test-gcc-build  ## Compile the product with g++, as a release does, and test the gateway and the headers' errors with it
 	tools/run-ctest --tier 1 gcc -j$(TESTS) -R '^gateway[.]'
+	tools/run-ctest --tier 2 gcc -j$(TESTS) -R '^(compile[.]|library_values_test)'
 
 sanitize: deps  ## Run the unit, race and kill tests under ThreadSanitizer, then AddressSanitizer and UBSan
 	$(call BUILD,tsan)
@@ -193,7 +194,7 @@ sanitize-quick: sanitize-quick-build  ## Run the race tests under ThreadSanitize
 
 .PHONY: test-rest-build test-gcc-build sanitize-quick-build
 test-gcc-build: deps
-	$(call BUILD,gcc) --target nebis_libraries nebis nebis_jni
+	$(call BUILD,gcc) --target nebis_libraries nebis nebis_jni library_values_test
 
 test-rest-build: deps
 	$(call BUILD,$(PRESET)) --target tier2_tests

@@ -66,7 +66,8 @@ function download(name, { version, integrity }) {
 
 rmSync("node_modules", { recursive: true, force: true });
 for (const [folder, locked] of Object.entries(JSON.parse(readFileSync("package-lock.json", "utf8")).packages)) {
-  const isForThisMachine = (locked.os?.includes(process.platform) ?? true) && (locked.cpu?.includes(process.arch) ?? true);
+  const isForThisMachine =
+    (locked.os?.includes(process.platform) ?? true) && (locked.cpu?.includes(process.arch) ?? true);
   if (folder === "" || locked.dev || !isForThisMachine) continue;
   const name = folder.split("node_modules/").at(-1);
   const archive = download(name, locked);

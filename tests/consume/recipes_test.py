@@ -144,7 +144,8 @@ class DefaultTarget(Recipe):
     """What a project that takes Nebis in would build. Nothing is compiled."""
 
     def libraries_built(self, component, options=""):
-        fetch = f'include(FetchContent)\nFetchContent_Declare(Nebis SOURCE_DIR "{ROOT}")\nFetchContent_MakeAvailable(Nebis)'
+        fetch = "\n".join(install_recipe("FetchContent"))
+        fetch = fetch.replace("GIT_REPOSITORY <url> GIT_TAG <commit>", f'SOURCE_DIR "{ROOT}"')
         self.write("CMakeLists.txt", self.project.replace(FIND_PACKAGE, fetch).replace("::starter", f"::{component}"))
         commands = self.shell(f"cmake -S . -B build -G Ninja {options} >/dev/null && ninja -C build -t commands")
         return set(re.findall(r"libnebis_(\w+)\.a", commands)), commands

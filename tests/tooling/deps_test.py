@@ -102,7 +102,8 @@ class Deps(unittest.TestCase):
         self.deps("test")
         self.assertLessEqual({"postgresql-15", "mariadb-server", "redis-server", "libgmock-dev", "libhiredis-dev"},
                              self.installed())
-        unwanted = re.compile("jdk|java|maven|rabbitmq|kafka|amqp|golang|chromium|clang-|npm|grpc|protobuf|coap|nginx|etcd")
+        unwanted = re.compile("jdk|java|maven|rabbitmq|kafka|amqp|golang|chromium|clang-|npm|grpc|protobuf|coap|"
+                              "nginx|etcd")
         self.assertEqual(list(filter(unwanted.search, self.installed())), [])
 
     def test_the_test_all_group_includes_the_test_and_lint_groups(self):
