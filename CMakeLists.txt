@@ -10,7 +10,7 @@ include(GNUInstallDirs)
 option(NEBIS_INSTALL "Generate the install rules" ${PROJECT_IS_TOP_LEVEL})
 option(NEBIS_PORTABLE "Build only the portable library; tools/portable sets it" OFF)
 option(NEBIS_SPRING_ONLY "Build only the native library of the Spring starter; `make install-spring` sets it" OFF)
-set(NEBIS_WERROR OFF CACHE STRING "Warnings are errors: ON, OFF, or AUTO for only with the compilers of CI")
+set(NEBIS_WERROR OFF CACHE STRING "Warnings are errors: ON, OFF, or AUTO for only with the compiler of CI")
 option(NEBIS_COVERAGE "Instrument for gcov" OFF)
 set(NEBIS_SANITIZE "" CACHE STRING "Sanitizers, as -fsanitize= takes them")
 

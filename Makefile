@@ -1,6 +1,8 @@
 # Thin targets over cmake, ctest and the scripts of tools/. `make` alone explains them.
 
 PRESET ?= dev
+# `make test` and the targets with BUILD_RUN have a preset that compiles sooner, unless the user names one.
+QUICK  := $(if $(filter file,$(origin PRESET)),quick,$(PRESET))
 CORES  := $(shell nproc 2>/dev/null || echo 2)
 JOBS   ?= $(CORES)
 # Tests wait for servers, leases and disks more than they compute.
@@ -17,24 +19,24 @@ FIXED  := $(shell setarch -R true 2>/dev/null && echo setarch -R)
 
 GROUPS  = $(shell sed -n 's/^    "\([a-z]*\) .*/\1/p' cmake/NebisGroups.cmake)
 
-# $(call CONFIGURE,PRESET,FOLDER): CMake reads CXX only in a new build folder, so another CXX starts afresh.
+# $(call CONFIGURE,PRESET[,FOLDER]): CMake reads CXX only in a new build folder, so another CXX starts afresh.
 USER_CXX  = $(if $(filter default,$(origin CXX)),,$(CXX))
 CONFIGURE = cmake --preset $(1)$(shell grep -qsxF 'NEBIS_CXX:INTERNAL=$(USER_CXX)' build/$(or $(2),$(1))/CMakeCache.txt || echo ' --fresh')
 BUILD     = $(call CONFIGURE,$(1)) >/dev/null && cmake --build --preset $(1) -j$(JOBS)
 
-# $(call TEST_TIER,N): builds and runs one tier of the tests, then searches their output for planted secrets.
+# $(call TEST_TIER,N,PRESET): builds and runs one tier of the tests, then searches their output for planted secrets.
 define TEST_TIER
-$(call BUILD,$(PRESET)) --target tier$(1)_tests
-tools/run-ctest --tier $(1) $(PRESET) -j$(TESTS)
-build/$(PRESET)/bin/nebis-find-secrets build/$(PRESET)/Testing/Temporary/LastTest.log
+$(call BUILD,$(2)) --target tier$(1)_tests
+tools/run-ctest --tier $(1) $(2) -j$(TESTS)
+build/$(2)/bin/nebis-find-secrets build/$(2)/Testing/Temporary/LastTest.log
 endef
 
 # `run`, `example` and `run-orders` have a build folder of their own, configured without the parts that need more packages.
 # `make test` finds its objects in ccache. The argument, ON or OFF, is for all drivers but SQLite.
-BUILD_RUN = $(call CONFIGURE,$(PRESET),$(PRESET)-run) -B build/$(PRESET)-run -DNEBIS_WERROR=OFF -DNEBIS_BUILD_DEMO=ON \
+BUILD_RUN = $(call CONFIGURE,$(QUICK),$(QUICK)-run) -B build/$(QUICK)-run -DNEBIS_WERROR=OFF -DNEBIS_BUILD_DEMO=ON \
 	$(foreach part,TESTS PROOF BENCH CONFORMANCE,-DNEBIS_BUILD_$(part)=OFF) -DNEBIS_WITH_MONGODB=OFF \
 	$(foreach driver,MYSQL POSTGRES REDIS ETCD ZOOKEEPER DTM ELASTICSEARCH,-DNEBIS_WITH_$(driver)=$(1)) >/dev/null \
-	&& cmake --build build/$(PRESET)-run -j$(JOBS)
+	&& cmake --build build/$(QUICK)-run -j$(JOBS)
 
 .DEFAULT_GOAL := help
 TARGETS := $(shell sed -n 's/^\([a-z-]*\):.*\#\# .*/\1/p' $(MAKEFILE_LIST))
@@ -45,22 +47,22 @@ TARGETS := $(shell sed -n 's/^\([a-z-]*\):.*\#\# .*/\1/p' $(MAKEFILE_LIST))
 run:  ## Start a demo shop behind the gateway, with the dashboard (ONCE=1: exit after the demo)
 	@tools/deps run
 	$(call BUILD_RUN,OFF) --target nebis-gateway-show
-	build/$(PRESET)-run/bin/nebis-gateway-show --folder build $(if $(ONCE),--once) $(ARGS)
+	build/$(QUICK)-run/bin/nebis-gateway-show --folder build $(if $(ONCE),--once) $(ARGS)
 
 example:  ## Build and run the README's C++ example
 	@tools/deps run
 	$(call BUILD_RUN,OFF) --target charge
 	rm -rf build/example && mkdir build/example
 	cp examples/tutorial/nebis.yaml build/example
-	cd build/example && ../$(PRESET)-run/bin/charge
+	cd build/example && ../$(QUICK)-run/bin/charge
 
 test:  ## Test the engine, the gateway and the stores, on real servers
 	@tools/deps test
-	$(call TEST_TIER,1)
+	$(call TEST_TIER,1,$(QUICK))
 
-test-all: deps  ## Run `make test`, then the integration, Spring, broker, dashboard and example tests
-	$(call TEST_TIER,1)
-	$(call TEST_TIER,2)
+test-all: deps  ## Run the tests of `make test` on an optimized build, then the integration, Spring, broker, dashboard and example tests
+	$(call TEST_TIER,1,$(PRESET))
+	$(call TEST_TIER,2,$(PRESET))
 	@tools/group-times build/ctest-$(PRESET)-tier2.log
 
 build: deps  ## Build everything into build/dev/ (PRESET=release: into build/release/)
@@ -102,7 +104,7 @@ help:  ## Show this list
 run-orders:  ## Start the C++ order service and send it duplicates (ONCE=1: exit after the demo)
 	@tools/deps drivers
 	$(call BUILD_RUN,ON) --target nebis-order-show
-	build/$(PRESET)-run/bin/nebis-order-show $(if $(ONCE),--once)
+	build/$(QUICK)-run/bin/nebis-order-show $(if $(ONCE),--once)
 
 run-cluster:  ## Run three order services while killing them and their servers (STORE=postgres or mysql)
 	@tools/deps test
@@ -166,7 +168,7 @@ release:  ## Build all packages and the container image for a tag (TAG=v1.2.3; n
 
 test-rest: deps  ## Run only the tests that `make test-all` adds to `make test` (GROUP=spring: one group of them)
 ifeq ($(GROUP),)
-	$(call TEST_TIER,2)
+	$(call TEST_TIER,2,$(PRESET))
 	@tools/group-times build/ctest-$(PRESET)-tier2.log
 else
 	$(if $(filter $(GROUP),$(GROUPS)),,$(error GROUP must be one of: $(GROUPS)))
@@ -174,13 +176,8 @@ else
 	tools/run-ctest --tier 2 --group $(GROUP) $(PRESET) -j$(TESTS)
 endif
 
-test-long: PRESET = gcc
 test-long: deps  ## Run the long tests: torture, soak, broker chaos, mutations and builds of other projects
-	$(call TEST_TIER,3)
-
-test-gcc: test-gcc-build  ## Compile the product with g++, as a release does, and test the gateway and the headers' errors with it
-	tools/run-ctest --tier 1 gcc -j$(TESTS) -R '^gateway[.]'
-	tools/run-ctest --tier 2 gcc -j$(TESTS) -R '^(compile[.]|library_values_test)'
+	$(call TEST_TIER,3,$(PRESET))
 
 sanitize: deps  ## Run the unit, race and kill tests under ThreadSanitizer, then AddressSanitizer and UBSan
 	$(call BUILD,tsan)
@@ -192,10 +189,7 @@ sanitize-quick: sanitize-quick-build  ## Run the race tests under ThreadSanitize
 	$(FIXED) tools/run-ctest tsan-race -j$(TESTS)
 	$(FIXED) tools/run-ctest asan-parser -j$(TESTS)
 
-.PHONY: test-rest-build test-gcc-build sanitize-quick-build
-test-gcc-build: deps
-	$(call BUILD,gcc) --target nebis_libraries nebis nebis_jni library_values_test
-
+.PHONY: test-rest-build sanitize-quick-build
 test-rest-build: deps
 	$(call BUILD,$(PRESET)) --target tier2_tests
 
@@ -274,7 +268,6 @@ soak: deps  ## Run the torture for T seconds and watch for resource leaks (T=300
 	$(call BUILD,release) --target nebis-soak
 	build/release/bin/nebis-soak --time $(T) $(if $(STORE),--store $(STORE)) $(if $(GATE),--gate $(GATE)) $(ARGS)
 
-chaos: PRESET = gcc
 chaos: build  ## Run the tests of the faults in proof/coverage.md, and those labelled long
 	tools/chaos build/$(PRESET) $(ARGS)
 

@@ -28,12 +28,8 @@ if(PROJECT_IS_TOP_LEVEL)
     find_program(NEBIS_CCACHE ccache)
     if(NEBIS_CCACHE AND NOT NEBIS_COVERAGE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
         # Build folders, clones and worktrees share their objects: paths count from the root of the sources.
-        if(NEBIS_LARGE_BATCHES)  # `make run` tolerates warnings, and must still share its objects with `make test`
-            set(_nebis_ignored "CCACHE_IGNOREOPTIONS=-Werror -Werror=invalid-pch")
-        endif()
         set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_ABSSTDERR=1
-                                        CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_PCH_EXTSUM=1
-                                        ${_nebis_ignored} "${NEBIS_CCACHE}")
+                                        CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_PCH_EXTSUM=1 "${NEBIS_CCACHE}")
         if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")  # CMake would also name the header, by a path that ccache hashes whole
             set(CMAKE_CXX_COMPILE_OPTIONS_USE_PCH -Xclang -include-pch -Xclang <PCH_FILE>)
         endif()
@@ -99,9 +95,9 @@ target_compile_features(nebis_flags INTERFACE cxx_std_20)
 target_compile_options(nebis_flags INTERFACE -Wall -Wextra -Wpedantic -Wno-mismatched-new-delete)
 set(_nebis_werror ${NEBIS_WERROR})
 if(NEBIS_WERROR STREQUAL "AUTO")
-    # CI keeps the sources free of the warnings of Debian 12's g++ and clang. Those of another compiler must not stop a build.
+    # CI keeps the sources free of the warnings of Debian 12's g++. Those of another compiler must not stop a build.
     set(_nebis_compiler "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION} ${CMAKE_CXX_LIBRARY_ARCHITECTURE}")
-    string(REGEX MATCH "^(GNU 12[.]2[.]0|Clang 14[.]0[.]6) x86_64-linux-gnu$" _nebis_werror "${_nebis_compiler}")
+    string(COMPARE EQUAL "${_nebis_compiler}" "GNU 12.2.0 x86_64-linux-gnu" _nebis_werror)
 endif()
 if(_nebis_werror)
     target_compile_options(nebis_flags INTERFACE -Werror -Werror=invalid-pch)
@@ -112,7 +108,7 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     if(CMAKE_CXX_COMPILER_VERSION VERSION_LESS 13)
         target_compile_options(nebis_flags INTERFACE $<$<CONFIG:Release>:-Wno-array-bounds>)
     endif()
-    # At -O3 it reports its own clean-up of nested aggregates; the preset gcc keeps this warning.
+    # At -O3 it reports its own clean-up of nested aggregates; the preset dev keeps this warning.
     target_compile_options(nebis_flags INTERFACE $<$<CONFIG:Release>:-Wno-maybe-uninitialized>)
     if(NEBIS_BATCHES)
         # It takes the sources of a batch for headers.

@@ -103,8 +103,7 @@ public:
         std::function<void(const std::string& line)> log = {};  ///< receives JSON log lines; default: stderr
     };
 
-    /// Opens an engine from a configuration file with the drivers that the program links, such as `Nebis::sqlite`.
-    /// `Nebis::starter` has them all.
+    /// Opens an engine from a configuration file with the drivers that the program links; `Nebis::starter` has all.
     /// **Errors**: `misconfigured`, with the file, line and column of an invalid setting, or with the remedy for a
     /// missing dependency.
     static Result<Engine> open(const std::string& file, OpenOptions options = {});

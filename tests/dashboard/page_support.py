@@ -10,7 +10,6 @@ from admin_support import ORDER_FIELD, AdminTest, basic, eventually, main  # noq
 from chromium import start_chromium  # noqa: E402
 from receipt_service import RECEIPTS, Shop, committed  # noqa: E402
 from support import order  # noqa: E402
-from wire import PATIENCE  # noqa: E402
 
 __all__ = ["ENTER", "ESCAPE", "ORDER_FIELD", "RECEIPTS", "TAB", "PageTest", "Shop", "basic", "committed", "eventually",
            "main", "order"]
@@ -22,8 +21,6 @@ TEXTS = "return [...document.querySelectorAll(arguments[0])].map(one => one.inne
 
 
 class PageTest(AdminTest):
-    patience = PATIENCE
-
     @classmethod
     def setUpClass(cls):
         cls.browser = cls.enterClassContext(start_chromium())
@@ -68,8 +65,7 @@ class PageTest(AdminTest):
     def find(self, selector, text=""):
         """Waits for a visible element that contains the text."""
         try:
-            found = eventually(lambda: self.browser.script(FIND, selector, text), f"{selector} with {text!r}",
-                               self.patience)
+            found = eventually(lambda: self.browser.script(FIND, selector, text), f"{selector} with {text!r}")
         except AssertionError as error:
             error.add_note(self.text("body"))
             raise

@@ -158,7 +158,6 @@ class Runbook(CrashedShop, PageTest):
         self.find(".empty", "No action matches")
 
     def test_a_large_bill_and_its_problems_in_chinese(self):
-        self.patience *= 6  # an unoptimized build is slow to read so many rows
         self.start_admin(pay=ORDER_FIELD)
         self.lose_orders(["SO-1001", "SO-1002"])
         self.visit("unknown")

@@ -47,8 +47,8 @@ def main():
     unittest.main(argv=[sys.argv[0], *sys.argv[2:]], testLoader=loader)
 
 
-def eventually(condition, what, patience=PATIENCE):
-    deadline = time.monotonic() + patience
+def eventually(condition, what):
+    deadline = time.monotonic() + PATIENCE
     while not (result := condition()):
         if time.monotonic() > deadline:
             raise AssertionError(f"timed out waiting for {what}")

@@ -122,8 +122,6 @@ TEST_F(LibraryValues, a_grpc_status_keeps_its_details_and_a_success_its_output) 
     EXPECT_EQ(runs_, 2);
 }
 
-// clang 14 has no std::expected, so `make test-gcc` runs this case.
-#if defined(__cpp_lib_expected) || !defined(__clang__)
 TEST_F(LibraryValues, std_expected_holds_a_value_or_an_error) {
     const auto denied = std::make_error_code(std::errc::permission_denied);
     const auto pay = wrap(nebis::fallible(
@@ -141,7 +139,6 @@ TEST_F(LibraryValues, std_expected_holds_a_value_or_an_error) {
     }
     EXPECT_EQ(runs_, 3);
 }
-#endif
 
 }  // namespace
 }  // namespace values

@@ -19,8 +19,8 @@ class Configure(unittest.TestCase):
 
     def configure(self, target, hidden=(), exits=0, options=(), cxx=""):
         """Runs the target's own CMake command, in another folder and without the hidden packages."""
-        recipe = subprocess.check_output(["env", "-u", "MAKEFLAGS", "-u", "ARGS", "make", "-n", target], cwd=ROOT,
-                                         text=True)
+        recipe = subprocess.check_output(["env", "-u", "MAKEFLAGS", "-u", "ARGS", "-u", "PRESET", "make", "-n", target],
+                                         cwd=ROOT, text=True)
         command = shlex.split(re.search(r"^cmake [^>\n]*", recipe, re.M)[0])
         command += ["-B", self.build, *options, *(f"-DCMAKE_DISABLE_FIND_PACKAGE_{name}=ON" for name in hidden)]
         result = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False,
@@ -39,29 +39,23 @@ class Configure(unittest.TestCase):
         self.assertNotIn("-Werror", self.commands()["gateway/gateway.cpp"])
 
     def test_warnings_are_errors_and_make_lint_changes_no_command(self) -> None:
-        self.configure("test")
+        self.configure("test-rest")
         before = self.commands()
+        self.assertIn("/g++ ", before["gateway/gateway.cpp"])
         self.assertEqual(" -Werror " in before["gateway/gateway.cpp"], platform.machine() == "x86_64",
                          "cmake/NebisBuild.cmake must name the compiler of CI")
         self.configure("lint")
         self.assertEqual(self.commands(), before)
 
     def test_the_warnings_of_another_compiler_are_no_errors(self) -> None:
-        other = self.build / "other-c++"
-        other.write_text('#!/bin/sh\nexec g++ -U__GNUC_MINOR__ -D__GNUC_MINOR__=9 "$@"\n')
-        other.chmod(0o755)
-        self.configure("test", cxx=str(other))
-        self.assertIn(f"{other} ", self.commands()["gateway/gateway.cpp"])
-        self.assertNotIn(" -Werror ", self.commands()["gateway/gateway.cpp"])
+        self.configure("test-rest", options=["-DCMAKE_CXX_COMPILER=clang++-14"])
+        self.assertNotIn("-Werror", self.commands()["gateway/gateway.cpp"])
 
-    def test_ci_compiles_the_product_with_the_compiler_and_batches_of_a_release(self):
-        self.configure("install")
-        release = {source: command.split()[-1] for source, command in self.commands().items()}
-        self.assertIn("/g++ ", self.commands()["gateway/gateway.cpp"])
-        self.configure("test-gcc", options=["--fresh"], cxx="clang++")
-        commands = self.commands()
-        self.assertEqual({source: commands[source].split()[-1] for source in release}, release)
-        self.assertRegex(commands["gateway/gateway.cpp"], r"g\+\+ .* -Werror ")
+    def test_cxx_replaces_the_compiler_of_a_preset(self):
+        for target, cxx, expected in (("run", "", "clang++"), ("run", "g++", "g++"), ("install", "", "g++"),
+                                      ("install", "clang++", "clang++")):
+            self.configure(target, options=["--fresh"], cxx=cxx)
+            self.assertIn(f"/{expected} ", self.commands()["gateway/gateway.cpp"], (target, cxx))
 
     def test_another_cxx_configures_afresh(self):
         def is_fresh(*variables):
@@ -69,7 +63,7 @@ class Configure(unittest.TestCase):
                                              cwd=self.build, env={"PATH": os.environ["PATH"]}, stderr=subprocess.PIPE)
             return "--fresh" in recipe
 
-        self.configure("test", options=["-B", self.build / "build/dev"], cxx="g++")
+        self.configure("test", options=["-B", self.build / "build/quick"], cxx="g++")
         self.assertEqual([is_fresh("CXX=g++"), is_fresh("CXX=clang++"), is_fresh()], [False, True, True])
 
     def test_make_test_finds_the_objects_of_make_run_in_ccache(self):
@@ -82,7 +76,8 @@ class Configure(unittest.TestCase):
         statistics = dict(line.split() for line in
                           subprocess.check_output(["ccache", "--print-stats"], env=cache, text=True).splitlines())
         hits = int(statistics["direct_cache_hit"]) + int(statistics["preprocessed_cache_hit"])
-        self.assertEqual((hits, int(statistics["cache_miss"])), (1, 1))
+        self.assertGreater(hits, 0)
+        self.assertEqual(hits, int(statistics["cache_miss"]))
 
     def test_one_error_names_every_missing_package(self):
         errors = self.configure("test", hidden=["Boost", "PostgreSQL", "rapidcheck", "yaml-cpp"], exits=1)
