@@ -8,6 +8,7 @@
 #include "nebis/extend.hpp"
 #include "nebis/local.hpp"
 
+#include <array>
 #include <string>
 #include <utility>
 
@@ -30,34 +31,52 @@ namespace zookeeper { [[gnu::weak]] void add_to(Drivers&); }
 
 namespace {
 
-/// Lets a standard driver that is not linked fail with the name of its library.
-template <class Factories>
-void explain_if_missing(Factories& factories, const std::string& driver, const std::string& component) {
-    factories.try_emplace(driver, [driver, component](const DriverSettings& settings) {
-        return Error(ErrorKind::misconfigured,
-                     settings.data_source + " has the driver '" + driver + "', which this program does not link", {},
-                     "link Nebis::" + component + " (nebis-" + component + " in pkg-config), or the starter");
-    });
-}
+struct Component {
+    const char* name;
+    void (*add_to)(Drivers&);  ///< null unless the program links it
+    const char* needed_by;     ///< how an error in the configuration names what needs it
+};
+
+const auto components = std::to_array<Component>({
+    {"memory", memory::add_to, "store driver 'memory'"},
+    {"messaging", messaging::add_to, "key 'brokers'"},
+    {"coordinators", coordinators::add_to, "key 'coordinators'"},
+    {"plugins", plugins::add_to, "key 'plugins'"},
+    {"elasticsearch", elasticsearch::add_to, "store driver 'elasticsearch'"},
+    {"etcd", etcd::add_to, "lock driver 'etcd'"},
+    {"mongodb", mongodb::add_to, "store driver 'mongodb'"},
+    {"mysql", mysql::add_to, "store driver 'mysql'"},
+    {"postgres", postgres::add_to, "store driver 'postgres'"},
+    {"redis", redis::add_to, "lock driver 'redis'"},
+    {"redis_store", redis::add_store_to, "store driver 'redis'"},
+    {"sqlite", sqlite::add_to, "store driver 'sqlite'"},
+    {"zookeeper", zookeeper::add_to, "lock driver 'zookeeper'"},
+});
 
 Drivers linked_drivers() {
     Drivers drivers;
     local::add_to(drivers);  // the default lock service
-    for (const auto add : {memory::add_to, messaging::add_to, coordinators::add_to, plugins::add_to,
-                           elasticsearch::add_to, etcd::add_to, mongodb::add_to, mysql::add_to, postgres::add_to,
-                           redis::add_to, redis::add_store_to, sqlite::add_to, zookeeper::add_to})
-        if (add != nullptr) add(drivers);
-    for (const char* store : {"elasticsearch", "memory", "mongodb", "mysql", "postgres", "sqlite"})
-        explain_if_missing(drivers.stores, store, store);
-    explain_if_missing(drivers.stores, "redis", "redis_store");
-    for (const char* lock : {"etcd", "redis", "zookeeper"}) explain_if_missing(drivers.gates, lock, lock);
+    for (const Component& component : components)
+        if (component.add_to != nullptr) component.add_to(drivers);
     return drivers;
+}
+
+/// If the configuration needs components that are not linked, the remedy is to link them.
+Error with_remedy(const Error& error) {
+    std::string missing;
+    for (const Component& component : components)
+        if (component.add_to == nullptr && error.text().find(component.needed_by) != std::string::npos)
+            missing += "Nebis::" + std::string(component.name) + " (nebis-" + component.name + " in pkg-config), ";
+    if (missing.empty()) return error;
+    return {error.kind(), error.message(), error.detail(), "link " + missing + "or the starter"};
 }
 
 }  // namespace
 
 [[gnu::weak]] Result<Engine> Engine::open(const std::string& file, OpenOptions options) {
-    return open(file, linked_drivers(), std::move(options));
+    auto engine = open(file, linked_drivers(), std::move(options));
+    if (!engine) return with_remedy(engine.error());
+    return engine;
 }
 
 }  // namespace nebis

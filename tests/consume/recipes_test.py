@@ -118,6 +118,11 @@ class Installed(WithPrefix):
         self.assert_charges_once("./a.out")
         self.assertNotRegex(self.shell("ldd a.out"), "lib(pq|mariadb|zookeeper|curl)")
 
+        self.write("nebis.yaml", "nebis: {idempotent: {datasources: {primary: {driver: sqlit}}}}")
+        self.assertIn("available drivers: sqlite)", self.shell("! ./a.out"))
+        self.write("nebis.yaml", "nebis: {idempotent: {brokers: {}, plugins: {}, lock: {driver: redis}}}")
+        self.assertRegex(self.shell("! ./a.out"), "link Nebis::messaging .*Nebis::plugins .*Nebis::redis ")
+
         # Nothing listens on this port, so a driver that is linked fails to connect.
         self.write("nebis.yaml", "nebis: {idempotent: {datasources: {primary: {driver: postgres, "
                                  "address: '127.0.0.1:1', user: app, database: app}}}}")
