@@ -255,10 +255,10 @@ torture: deps  ## Kill and pause the order service under load, then audit it (ST
 	$(call BUILD,release) --target nebis-torture $(if $(filter --gateway,$(ARGS)),nebis)
 	build/release/bin/nebis-torture $(if $(STORE),--store $(STORE)) $(if $(GATE),--gate $(GATE)) $(ARGS)
 
-torture-upgrade:  ## Run the torture on PostgreSQL during an upgrade from release 0.5.0 and a rollback (FROM=6e9d0594: from 0.4.0)
+torture-upgrade:  ## Run the torture on PostgreSQL during an upgrade from release 0.6.0 and a rollback (FROM=70dbded0: from 0.5.0)
 	@tools/deps upgrade
 	$(call BUILD,release) --target nebis-torture nebis
-	JOBS=$(JOBS) tests/compat/mixed-fleet build/release $(or $(FROM),70dbded0) $(ARGS)
+	JOBS=$(JOBS) tests/compat/mixed-fleet build/release $(or $(FROM),a33ffcd3) $(ARGS)
 
 torture-matrix: deps  ## Run the torture for every store, lock service and kind of fault (ARGS='--cycles 1 --store mysql')
 	$(call BUILD,release) --target nebis-torture

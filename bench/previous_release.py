@@ -8,9 +8,9 @@ from pathlib import Path
 
 from results import BenchError
 
-VERSION = "0.5.0"
-COMMIT = "70dbded0"
-DEFAULTS = "0.5"
+VERSION = "0.6.0"
+COMMIT = "a33ffcd3"
+DEFAULTS = "0.6"
 
 ROOT = Path(__file__).resolve().parents[1]
 TREE = ROOT / f"build/previous-{COMMIT}"  # shared with tests/compat/mixed-fleet
