@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "article_mysql.hpp"
 #include "identify/trace_id.hpp"
-#include "load.hpp"
+#include "migrate_fixture.hpp"
 #include "nebis/migrate.hpp"
 #include "nebis/nebis.hpp"
 #include "nebis/starter.hpp"
@@ -34,7 +34,7 @@ MariadbServer& server() {
 
 Deadline soon() { return steady_clock::now() + std::chrono::seconds(20); }
 
-class MysqlMigrate : public testing::Test {
+class MysqlMigrate : public MigrateFixture {
 protected:
     MysqlMigrate() : foreign_(server().address()) {
         static int number = 0;
@@ -52,22 +52,8 @@ protected:
                "public\n";
     }
 
-    std::string sql(const std::string& text) { return foreign_.run(text); }
-    std::vector<std::string> words(const std::string& command, std::vector<std::string> more = {}) const {
-        std::vector<std::string> all{"migrate", command, "--config", folder_.file("nebis.yaml")};
-        all.insert(all.end(), more.begin(), more.end());
-        return all;
-    }
-    Ended run(const std::string& command, std::vector<std::string> more = {}) const {
-        return Program(folder_.path(), words(command, std::move(more))).wait();
-    }
-    void refused(const std::string& command, int code, const std::string& why,
-                 const std::vector<std::string>& more = {}) const {
-        const Ended ended = run(command, more);
-        EXPECT_EQ(ended.code, code) << ended.err;
-        EXPECT_THAT(ended.err, HasSubstr(why));
-        EXPECT_EQ(ended.out, "");
-    }
+    std::string sql(const std::string& text) override { return foreign_.run(text); }
+    Result<void> verify() override { return mysql::store(options())->verify(soon()); }
     /// Columns, keys and versions, as the server tells them.
     std::string shape() {
         return sql("SELECT GROUP_CONCAT(column_name, column_type, is_nullable, COALESCE(collation_name, ''), extra "
@@ -93,30 +79,11 @@ protected:
         return options;
     }
 
-    TemporaryFolder folder_;
     ForeignMysql foreign_;
     std::string database_;
 };
 
-TEST_F(MysqlMigrate, S22_an_archive_is_one_more_table_that_down_leaves_alone) {
-    const std::vector<std::string> archive{"--set", "datasources.primary.archive=true"};
-    ASSERT_EQ(run("up").code, 0);
-    const Ended status = run("status", archive);
-    EXPECT_EQ(status.code, 3);
-    EXPECT_THAT(status.out, HasSubstr("the table idempotent_record_archive is missing"));
-    const Ended plan = run("plan", archive);
-    EXPECT_THAT(plan.out, HasSubstr("idempotent_record_archive"));
-    EXPECT_THAT(plan.out, Not(HasSubstr("idempotent_meta")));
-    EXPECT_EQ(run("up", archive).code, 0);
-    EXPECT_EQ(run("status", archive).code, 0);
-    EXPECT_EQ(run("up", archive).code, 0);
-    EXPECT_EQ(run("down", archive).code, 0);
-    EXPECT_EQ(sql("SELECT count(*) FROM idempotent_record_archive"), "0");
-    EXPECT_EQ(run("up", archive).code, 0);
-    EXPECT_EQ(run("status", archive).code, 0);
-    sql("DROP TABLE idempotent_record_archive");
-    EXPECT_EQ(run("status").code, 0);
-}
+TEST_F(MysqlMigrate, S22_an_archive_is_one_more_table_that_down_leaves_alone) { check_archive(); }
 
 TEST_F(MysqlMigrate, nothing_there_then_current_and_as_create_schema_makes_it) {
     EXPECT_EQ(run("status").code, 3);
@@ -158,33 +125,7 @@ TEST_F(MysqlMigrate, articles_table_with_rows_is_taken_over_and_an_engine_goes_o
     EXPECT_EQ(status.code, 0) << status.out;
     EXPECT_EQ(count("triggers"), "0");
     EXPECT_EQ(count("tables"), "7");
-
-    OpenOptions open;
-    open.use_environment = false;
-    Engine engine = Engine::open(folder_.file("nebis.yaml"), standard_drivers(), open).value();
-    const Operation pay = engine.operation({.operation = "pay", .key = header("Idempotency-Key")}).value();
-    int runs = 0;
-    const auto ask = [&](const std::string& key) {
-        Request request;
-        request.method = "POST";
-        request.path = "/pay";
-        request.headers = {{"Idempotency-Key", "\"" + key + "\""}};
-        return engine.run(pay, request, Handler([&](const Request&, Execution&) -> Response {
-                              ++runs;
-                              return {201, {}, "new", false};
-                          }));
-    };
-    const Answer replay = ask("done");
-    EXPECT_EQ(replay.outcome, Outcome::replayed) << (replay.error ? replay.error->text() : "");
-    EXPECT_EQ(replay.response.body, "{\"order\":7}");
-    EXPECT_EQ(replay.response.status, 200);
-    EXPECT_TRUE(ask("done-long-ago").response.tombstone);
-    EXPECT_EQ(ask("running").outcome, Outcome::in_progress);
-    EXPECT_EQ(runs, 0);
-    EXPECT_EQ(ask("failed").outcome, Outcome::fresh);
-    EXPECT_EQ(ask("failed").outcome, Outcome::replayed);
-    EXPECT_EQ(ask("new").outcome, Outcome::fresh);
-    EXPECT_EQ(runs, 2);
+    check_engine_continues();
 }
 
 TEST_F(MysqlMigrate, trace_ids_in_sql_are_those_of_the_library) {
@@ -340,34 +281,12 @@ TEST_F(MysqlMigrate, missing_pieces_are_brought_and_rows_stay) {
     }
 }
 
-TEST_F(MysqlMigrate, newer_and_altered_schemas_are_left_alone) {
-    ASSERT_EQ(run("up").code, 0);
-    sql("UPDATE idempotent_meta SET value = 2 WHERE name = 'idempotent_record/schema'");
-    EXPECT_EQ(run("status").code, 4);
-    for (const char* const command : {"plan", "up", "down"}) refused(command, 4, "this program knows version 1");
-    const auto verified = mysql::store(options())->verify(soon());
-    ASSERT_FALSE(verified);
-    EXPECT_THAT(verified.error().hint(), HasSubstr("that created the schema"));
-    sql("UPDATE idempotent_meta SET value = 1 WHERE name = 'idempotent_record/schema'");
-    sql("UPDATE idempotent_meta SET value = value + 1 WHERE name = 'idempotent_record/schema/1'");
-    EXPECT_THAT(run("status").out, HasSubstr("altered"));
-    for (const char* const command : {"plan", "up", "down"})
-        refused(command, 4, "applied from a schema text that differs");
-}
+TEST_F(MysqlMigrate, newer_and_altered_schemas_are_left_alone) { check_newer_and_altered_schemas(); }
 
 TEST_F(MysqlMigrate, down_loses_only_what_was_accepted) {
     sql(article_table_mysql("idempotent_record"));
     sql(article_rows_mysql("idempotent_record"));
-    refused("down", 4, "run `nebis migrate up` first");
-    ASSERT_EQ(run("up").code, 0);
-    refused("down", 4, "would delete 5 records of idempotent_record, 1 of them in progress");
-    refused("down", 4, "--lose 5", {"--lose", "4"});
-    EXPECT_THAT(run("plan", {"--down"}).out, HasSubstr("DROP TABLE"));
-    const std::string greatest = sql("SELECT MAX(version) FROM idempotent_record");
-    EXPECT_EQ(run("down", {"--lose", "5"}).code, 0);
-    EXPECT_EQ(run("status").code, 3);
-    ASSERT_EQ(run("up").code, 0);
-    EXPECT_EQ(sql("SELECT value FROM idempotent_meta WHERE name = 'idempotent_record/version_floor'"), greatest);
+    check_down();
 }
 
 TEST_F(MysqlMigrate, a_user_without_rights_is_told_what_it_lacks) {
@@ -397,12 +316,7 @@ TEST_F(MysqlMigrate, two_at_once_do_it_once_and_the_wait_is_bounded) {
         start_anew();
         sql(article_table_mysql("idempotent_record"));
         sql(article_rows_mysql("idempotent_record"));
-        Program one(folder_.path(), words("up")), other(folder_.path(), words("up"));
-        const Ended first = one.wait(), second = other.wait();
-        EXPECT_EQ(first.code, 0) << first.err;
-        EXPECT_EQ(second.code, 0) << second.err;
-        constexpr const char* step = "done: swap the new table with the old one";
-        EXPECT_NE(first.err.find(step) == std::string::npos, second.err.find(step) == std::string::npos);
+        check_two_at_once("done: swap the new table with the old one");
     }
     sql("DO GET_LOCK(CONCAT('nebis schema ', LEFT(SHA2(DATABASE(),256),32)), 5)");
     const auto before = steady_clock::now();
@@ -462,28 +376,7 @@ TEST_F(MysqlMigrate, begins_go_on_while_an_index_is_made) {
     const auto store = mysql::store(options());
     auto session = store->open(soon()).value();
     sql("ALTER TABLE idempotent_record DROP KEY idx_expire");
-    Load load([&](int i) {
-        const std::string key = "new" + std::to_string(i);
-        BeginRequest request;
-        request.trace_id = key;
-        request.operation = "pay";
-        request.owner.bytes.fill(1);
-        request.lease_millis = 60'000;
-        request.retention_millis = 3'600'000;
-        Result<BeginOutcome> out(BeginOutcome{});
-        session->begin({&request, 1}, {&out, 1}, soon());
-        if (!out) throw std::runtime_error(out.error().text());
-        if (out.value().kind != BeginOutcome::Kind::acquired) throw std::runtime_error("not acquired");
-    });
-    std::this_thread::sleep_for(milliseconds(100));
-    const Ended up = run("up");
-    load.end();
-    EXPECT_EQ(up.code, 0) << up.err;
-    EXPECT_EQ(load.failure(), "");
-    EXPECT_GT(load.done(), 20);
-    std::printf("begins while an index on 300000 rows was made: %d, longest %ld ms\n", load.done(),
-                load.longest_millis());
-    EXPECT_LT(load.longest_millis(), longest_block);
+    check_claims_during_migration(*session, longest_block);
 }
 
 TEST_F(MysqlMigrate, the_old_component_goes_on_until_the_names_change_and_no_row_of_its_is_lost) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "article.hpp"
 #include "identify/trace_id.hpp"
-#include "load.hpp"
+#include "migrate_fixture.hpp"
 #include "nebis/migrate.hpp"
 #include "nebis/nebis.hpp"
 #include "nebis/starter.hpp"
@@ -30,7 +30,7 @@ PostgresServer& server() {
     return one;
 }
 
-class PostgresMigrate : public testing::Test {
+class PostgresMigrate : public MigrateFixture {
 protected:
     PostgresMigrate() : foreign_(server().address()) {
         static int number = 0;
@@ -49,21 +49,9 @@ protected:
             << ", connect-timeout-millis: 10000}}\n    lock: {driver: none}\n    scope: public\n";
     }
 
-    std::string sql(const std::string& text) { return foreign_.run(text); }
-    std::vector<std::string> words(const std::string& command, std::vector<std::string> more = {}) const {
-        std::vector<std::string> all{"migrate", command, "--config", folder_.file("nebis.yaml")};
-        all.insert(all.end(), more.begin(), more.end());
-        return all;
-    }
-    Ended run(const std::string& command, std::vector<std::string> more = {}) const {
-        return Program(folder_.path(), words(command, std::move(more))).wait();
-    }
-    void refused(const std::string& command, int code, const std::string& why,
-                 const std::vector<std::string>& more = {}) const {
-        const Ended ended = run(command, more);
-        EXPECT_EQ(ended.code, code) << ended.err;
-        EXPECT_THAT(ended.err, HasSubstr(why));
-        EXPECT_EQ(ended.out, "");
+    std::string sql(const std::string& text) override { return foreign_.run(text); }
+    Result<void> verify() override {
+        return postgres::store(options())->verify(steady_clock::now() + std::chrono::seconds(20));
     }
     /// Columns, keys and indexes of the record table.
     std::string shape() {
@@ -80,30 +68,11 @@ protected:
         return options;
     }
 
-    TemporaryFolder folder_;
     ForeignSession foreign_;
     std::string schema_, role_;
 };
 
-TEST_F(PostgresMigrate, S22_an_archive_is_one_more_table_that_down_leaves_alone) {
-    const std::vector<std::string> archive{"--set", "datasources.primary.archive=true"};
-    ASSERT_EQ(run("up").code, 0);
-    const Ended status = run("status", archive);
-    EXPECT_EQ(status.code, 3);
-    EXPECT_THAT(status.out, HasSubstr("the table idempotent_record_archive is missing"));
-    const Ended plan = run("plan", archive);
-    EXPECT_THAT(plan.out, HasSubstr("idempotent_record_archive"));
-    EXPECT_THAT(plan.out, Not(HasSubstr("idempotent_meta")));
-    EXPECT_EQ(run("up", archive).code, 0);
-    EXPECT_EQ(run("status", archive).code, 0);
-    EXPECT_EQ(run("up", archive).code, 0);
-    EXPECT_EQ(run("down", archive).code, 0);
-    EXPECT_EQ(sql("SELECT count(*) FROM idempotent_record_archive"), "0");
-    EXPECT_EQ(run("up", archive).code, 0);
-    EXPECT_EQ(run("status", archive).code, 0);
-    sql("DROP TABLE idempotent_record_archive");
-    EXPECT_EQ(run("status").code, 0);
-}
+TEST_F(PostgresMigrate, S22_an_archive_is_one_more_table_that_down_leaves_alone) { check_archive(); }
 
 TEST_F(PostgresMigrate, nothing_there_then_current_and_as_create_schema_makes_it) {
     EXPECT_EQ(run("status").code, 3);
@@ -145,33 +114,7 @@ TEST_F(PostgresMigrate, articles_table_with_rows_is_taken_over_and_an_engine_goe
                   schema_ + "'"),
               "0")
         << "no function is left";
-
-    OpenOptions open;
-    open.use_environment = false;
-    Engine engine = Engine::open(folder_.file("nebis.yaml"), standard_drivers(), open).value();
-    const Operation pay = engine.operation({.operation = "pay", .key = header("Idempotency-Key")}).value();
-    int runs = 0;
-    const auto ask = [&](const std::string& key) {
-        Request request;
-        request.method = "POST";
-        request.path = "/pay";
-        request.headers = {{"Idempotency-Key", "\"" + key + "\""}};
-        return engine.run(pay, request, Handler([&](const Request&, Execution&) -> Response {
-                              ++runs;
-                              return {201, {}, "new", false};
-                          }));
-    };
-    const Answer replay = ask("done");
-    EXPECT_EQ(replay.outcome, Outcome::replayed) << (replay.error ? replay.error->text() : "");
-    EXPECT_EQ(replay.response.body, "{\"order\":7}");
-    EXPECT_EQ(replay.response.status, 200);
-    EXPECT_TRUE(ask("done-long-ago").response.tombstone);
-    EXPECT_EQ(ask("running").outcome, Outcome::in_progress);
-    EXPECT_EQ(runs, 0);
-    EXPECT_EQ(ask("failed").outcome, Outcome::fresh);
-    EXPECT_EQ(ask("failed").outcome, Outcome::replayed);
-    EXPECT_EQ(ask("new").outcome, Outcome::fresh);
-    EXPECT_EQ(runs, 2);
+    check_engine_continues();
 }
 
 TEST_F(PostgresMigrate, trace_ids_in_sql_are_those_of_the_library) {
@@ -292,31 +235,12 @@ TEST_F(PostgresMigrate, missing_pieces_are_brought_and_rows_stay) {
     }
 }
 
-TEST_F(PostgresMigrate, newer_and_altered_schemas_are_left_alone) {
-    ASSERT_EQ(run("up").code, 0);
-    sql("UPDATE idempotent_meta SET value = 2 WHERE name = 'idempotent_record/schema'");
-    EXPECT_EQ(run("status").code, 4);
-    for (const char* const command : {"plan", "up", "down"}) refused(command, 4, "this program knows version 1");
-    sql("UPDATE idempotent_meta SET value = 1 WHERE name = 'idempotent_record/schema'");
-    sql("UPDATE idempotent_meta SET value = value + 1 WHERE name = 'idempotent_record/schema/1'");
-    EXPECT_THAT(run("status").out, HasSubstr("altered"));
-    for (const char* const command : {"plan", "up", "down"})
-        refused(command, 4, "applied from a schema text that differs");
-}
+TEST_F(PostgresMigrate, newer_and_altered_schemas_are_left_alone) { check_newer_and_altered_schemas(); }
 
 TEST_F(PostgresMigrate, down_loses_only_what_was_accepted) {
     sql(article_table("idempotent_record"));
     sql(article_rows("idempotent_record"));
-    refused("down", 4, "run `nebis migrate up` first");
-    ASSERT_EQ(run("up").code, 0);
-    refused("down", 4, "would delete 5 records of idempotent_record, 1 of them in progress");
-    refused("down", 4, "--lose 5", {"--lose", "4"});
-    EXPECT_THAT(run("plan", {"--down"}).out, HasSubstr("DROP TABLE"));
-    const std::string greatest = sql("SELECT max(version) FROM idempotent_record");
-    EXPECT_EQ(run("down", {"--lose", "5"}).code, 0);
-    EXPECT_EQ(run("status").code, 3);
-    ASSERT_EQ(run("up").code, 0);
-    EXPECT_EQ(sql("SELECT value FROM idempotent_meta WHERE name = 'idempotent_record/version_floor'"), greatest);
+    check_down();
 }
 
 TEST_F(PostgresMigrate, a_role_without_rights_is_told_what_it_lacks) {
@@ -340,12 +264,7 @@ TEST_F(PostgresMigrate, two_at_once_do_it_once_and_the_wait_is_bounded) {
         sql("DROP TABLE IF EXISTS idempotent_record, idempotent_meta, idempotent_key_rule");
         sql(article_table("idempotent_record"));
         sql(article_rows("idempotent_record"));
-        Program one(folder_.path(), words("up")), other(folder_.path(), words("up"));
-        const Ended first = one.wait(), second = other.wait();
-        EXPECT_EQ(first.code, 0) << first.err;
-        EXPECT_EQ(second.code, 0) << second.err;
-        constexpr const char* step = "done: swap the old and new columns";
-        EXPECT_NE(first.err.find(step) == std::string::npos, second.err.find(step) == std::string::npos);
+        check_two_at_once("done: swap the old and new columns");
     }
     sql("SELECT pg_advisory_lock(hashtextextended('nebis schema', 0))");
     const auto before = steady_clock::now();
@@ -408,28 +327,7 @@ TEST_F(PostgresMigrate, begins_go_on_while_an_index_is_made) {
     ASSERT_EQ(run("up").code, 0);
     sql("DROP INDEX idempotent_record_expire");
     session = store->open(steady_clock::now() + std::chrono::seconds(20)).value();
-    Load load([&](int i) {
-        const std::string key = "new" + std::to_string(i);
-        BeginRequest request;
-        request.trace_id = key;
-        request.operation = "pay";
-        request.owner.bytes.fill(1);
-        request.lease_millis = 60'000;
-        request.retention_millis = 3'600'000;
-        Result<BeginOutcome> out(BeginOutcome{});
-        session->begin({&request, 1}, {&out, 1}, steady_clock::now() + std::chrono::seconds(20));
-        if (out.value().kind != BeginOutcome::Kind::acquired) throw std::runtime_error("not acquired");
-    });
-    std::this_thread::sleep_for(milliseconds(100));
-    const Ended up = run("up");
-    load.end();
-    EXPECT_EQ(up.code, 0) << up.err;
-    EXPECT_EQ(load.failure(), "");
-    EXPECT_GT(load.done(), 20);
-    RecordProperty("longest_begin_millis", std::to_string(load.longest_millis()));
-    std::printf("begins while an index on 300000 rows was made: %d, longest %ld ms\n", load.done(),
-                load.longest_millis());
-    EXPECT_LT(load.longest_millis(), longest_block);
+    check_claims_during_migration(*session, longest_block);
 }
 
 TEST_F(PostgresMigrate, the_old_component_goes_on_until_the_names_change_and_no_row_of_its_is_lost) {
