@@ -35,6 +35,22 @@ enum class Status : std::uint8_t {
 /// The name that Seata's log and console show.
 std::string name_of(Status status);
 
+/// What a status says about the outcome. The Spring starter must agree; both are tested against one table.
+enum class Meaning : std::uint8_t { committed, rolled_back, forgotten, undecided };
+
+constexpr Meaning meaning_of(Status status) noexcept {
+    switch (status) {
+        case Status::committing:
+        case Status::commit_retrying:
+        case Status::async_committing:
+        case Status::committed: return Meaning::committed;
+        case Status::rolled_back:
+        case Status::timeout_rolled_back: return Meaning::rolled_back;
+        case Status::finished: return Meaning::forgotten;
+        default: return Meaning::undecided;  // a rollback counts only once it is complete, because it can fail
+    }
+}
+
 /// The type of a request. Its reply has the next number.
 enum class MessageType : std::uint16_t { begin = 1, commit = 7, rollback = 9, status = 15, register_manager = 101 };
 

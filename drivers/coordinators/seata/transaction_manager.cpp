@@ -82,15 +82,11 @@ void TransactionManager::recorded(std::string_view xid) noexcept {
 }
 
 Result<TransactionHooks::Decision> TransactionManager::interpret(Status status, const std::string& xid) const {
-    switch (status) {
-        case Status::committing:
-        case Status::commit_retrying:
-        case Status::async_committing:
-        case Status::committed: return Decision::committed;
-        case Status::rolled_back:
-        case Status::timeout_rolled_back: return Decision::rolled_back;
-        case Status::finished: return witnesses_.outcome(xid);
-        default: return Decision::undecided;  // a rollback counts only once it is complete, because it can fail
+    switch (meaning_of(status)) {
+        case Meaning::committed: return Decision::committed;
+        case Meaning::rolled_back: return Decision::rolled_back;
+        case Meaning::forgotten: return witnesses_.outcome(xid);
+        default: return Decision::undecided;
     }
 }
 

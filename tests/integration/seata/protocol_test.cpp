@@ -6,10 +6,22 @@
 
 #include <gmock/gmock.h>
 
+#include <array>
+#include <fstream>
+
 namespace nebis::coordinators::seata {
 namespace {
 
 using namespace std::string_literals;
+
+TEST(SeataProtocol, a_status_means_the_same_as_in_the_spring_starter) {
+    constexpr std::array meanings{"committed", "rolled_back", "forgotten", "undecided"};
+    std::ifstream table(NEBIS_SOURCE_DIR "/tests/integration/seata/statuses.txt");
+    int code = 0;
+    for (std::string name, meaning; table >> code >> name >> meaning;)
+        EXPECT_EQ(meanings.at(static_cast<std::size_t>(meaning_of(static_cast<Status>(code)))), meaning) << name;
+    EXPECT_GT(code, static_cast<int>(Status::finished));
+}
 
 TEST(SeataProtocol, refuses_frames_of_other_protocols_and_impossible_lengths) {
     const std::string good = frame(FrameKind::reply, 7, "abc");

@@ -27,10 +27,22 @@ final class Outcomes {
         PENDING
     }
 
+    /** What a status says about the outcome. The engine must agree; both are tested against one table. */
+    enum Meaning { COMMITTED, ROLLED_BACK, FORGOTTEN, UNDECIDED }
+
     private final WitnessTables tables;
 
     Outcomes(WitnessTables tables) {
         this.tables = tables;
+    }
+
+    static Meaning meaningOf(GlobalStatus status) {
+        return switch (status) {
+            case Committing, CommitRetrying, AsyncCommitting, Committed -> Meaning.COMMITTED;
+            case Rollbacked, TimeoutRollbacked -> Meaning.ROLLED_BACK;
+            case Finished -> Meaning.FORGOTTEN;
+            default -> Meaning.UNDECIDED;
+        };
     }
 
     /**
@@ -45,14 +57,13 @@ final class Outcomes {
             if (status == GlobalStatus.Begin && !witness.isJoined()) {
                 status = seata.rollback(witness.xid());
             }
-            return switch (status) {
-                case Committing, CommitRetrying, AsyncCommitting, Committed ->
-                        witness.isJoined() ? readWitness(witness) : Verdict.COMMITTED;
-                case Rollbacked, TimeoutRollbacked -> Verdict.ROLLED_BACK;
+            return switch (meaningOf(status)) {
+                case COMMITTED -> witness.isJoined() ? readWitness(witness) : Verdict.COMMITTED;
+                case ROLLED_BACK -> Verdict.ROLLED_BACK;
                 // A failed rollback leaves its undo log, and may leave the witness.
-                case Finished ->
+                case FORGOTTEN ->
                         !justCommitted && tables.hasUndoLog(witness.xid()) ? Verdict.PENDING : readWitness(witness);
-                default -> Verdict.PENDING;
+                case UNDECIDED -> Verdict.PENDING;
             };
         } catch (TransactionException | SQLException | RuntimeException e) {
             LOG.warn("The outcome of the global transaction {} cannot be determined yet: {}", witness.xid(),
