@@ -2,6 +2,7 @@
 // The operator actions that change data. Each is written to the audit table before it starts.
 #include "admin/action_rules.hpp"
 #include "admin/actions_on_steps.hpp"
+#include "admin/audit_details.hpp"
 #include "admin/server_errors/settle.hpp"
 #include "admin/step_records.hpp"
 #include "base/ascii.hpp"
@@ -156,7 +157,7 @@ Result<ActionResult> settle_step_again(const Change& change, const Resolution& r
         if (auto allowed = check_correction(change.state, step, resolution); !allowed)
             return std::move(allowed).error();
     return change.run("correct", request->has_value(), [&](AuditTrail& trail) {
-        trail.entry.detail += "; settled as " + std::string(runtime::audit_action(resolution.kind));
+        trail.entry.detail += corrected_outcome_detail(resolution.kind);
         const auto corrected = correct_step(change.state, change.fleet, **request, change.found, resolution);
         if (corrected && *corrected) change.index();
         return kind_of(corrected);

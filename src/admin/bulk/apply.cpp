@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Performs a plan in batches. The audit entries of a batch are written before it starts, and their results afterwards.
 #include "admin/action_rules.hpp"
+#include "admin/audit_details.hpp"
 #include "admin/bulk/asking.hpp"
 #include "admin/bulk/steps.hpp"
 #include "admin/server_errors/settle.hpp"
@@ -168,7 +169,7 @@ private:
             } else if (answer->second == "stale") {
                 results_[i] = false;
             } else {
-                entries_[i].detail = "the resolver's answer: " + answer->second;
+                entries_[i].detail = admin::resolver_answer_detail(answer->second);
                 if (answer->second == "undecided") undecided_.insert(i);
             }
         }

@@ -2,6 +2,7 @@
 #include "admin/bulk/planner.hpp"
 
 #include "admin/action_rules.hpp"
+#include "admin/audit_details.hpp"
 #include "admin/server_errors/settle.hpp"
 #include "admin/sheets/cells.hpp"
 #include "admin/step_records.hpp"
@@ -37,8 +38,7 @@ bool agrees(const RecordView& view, Outcome outcome) {
 /// A repeated command must not act on the retries that its first run allowed, and no command may undo a colleague's
 /// decision. An entry of an earlier version counts whatever its result, because a retry has run since in any case.
 bool speaks_against(const AuditEntry& entry, const Record& record, Verb verb) {
-    if (!admin::is_about_current_attempt(entry, record))
-        return entry.action == "purge" || entry.action == "did-not-happen" || entry.detail.ends_with("did-not-happen");
+    if (!admin::is_about_current_attempt(entry, record)) return admin::frees_key(entry);
     if (!is_terminal(record.status) || entry.action == "purge") return false;
     return verb == Verb::purge ? entry.result != "stale" : entry.result == "done";
 }

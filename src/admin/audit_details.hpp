@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "nebis/admin_store.hpp"
+#include "runtime/reporting/note_store.hpp"
+
+#include <string>
+#include <string_view>
+
+/// For a correction and a resolver's answer, only the end of an audit entry's `detail` names the outcome. That makes
+/// these texts a stored format.
+namespace nebis::admin {
+
+/// Is appended to the detail of a correction.
+inline std::string corrected_outcome_detail(Resolution::Kind kind) {
+    return "; settled as " + std::string(runtime::audit_action(kind));
+}
+
+inline std::string resolver_answer_detail(std::string_view answer) {
+    return "the resolver's answer: " + std::string(answer);
+}
+
+/// True if the entry's action was to let the request run again.
+inline bool frees_key(const AuditEntry& entry) {
+    const std::string_view freed = runtime::audit_action(Resolution::Kind::did_not_happen);
+    return entry.action == "purge" || entry.action == freed || entry.detail.ends_with(freed);
+}
+
+}  // namespace nebis::admin
