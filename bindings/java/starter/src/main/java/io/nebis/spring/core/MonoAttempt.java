@@ -2,7 +2,6 @@
 package io.nebis.spring.core;
 
 import io.nebis.jni.AsyncCall;
-import io.nebis.jni.Attempt;
 import io.nebis.jni.Certainty;
 import io.nebis.jni.Ending;
 import io.nebis.jni.NativeCall;
@@ -18,9 +17,7 @@ import io.nebis.spring.effects.Writes;
 import io.nebis.spring.reactive.ReactiveTransactions;
 import io.nebis.spring.rules.AttemptRules;
 import io.nebis.spring.rules.Facts.TransactionEnd;
-import io.nebis.spring.steps.CalledSteps;
 import io.nebis.spring.steps.StepCall;
-import io.nebis.spring.support.CallingAttempt;
 import io.nebis.spring.support.ReactiveAttempt;
 import io.nebis.spring.web.ControllerExchange;
 import java.util.Optional;
@@ -37,14 +34,13 @@ import reactor.util.context.Context;
 import reactor.util.context.ContextView;
 
 /** A subscription that has claimed its key. It runs the method's Mono to its end, even if the subscriber cancels. */
-final class MonoAttempt implements IdempotentContext, StepCaller, CallingAttempt, ReactiveAttempt {
+final class MonoAttempt implements AttemptContext, ReactiveAttempt {
     private static final Log LOG = LogFactory.getLog(MonoAttempt.class);
 
     private final MonoCall subscription;
     private final ProtectedMethod method;
     private final Invocation invocation;
     private final AsyncCall call;
-    private final Attempt attempt;
     private final AttemptResults results;
     private final ReactiveEffects effects;
     /** Null unless the HTTP response is stored. */
@@ -66,7 +62,7 @@ final class MonoAttempt implements IdempotentContext, StepCaller, CallingAttempt
         this.call = call;
         method = subscription.method();
         invocation = subscription.invocation();
-        attempt = call.call().attempt();
+        call.call().attempt(); // keeps it readable after the call has closed
         effects = new ReactiveEffects(subscription.context().getOrDefault(ReactiveEffects.class, null),
                 method.contract().resolver());
         results = new AttemptResults(method, call.call(), invocation, effects);
@@ -95,28 +91,8 @@ final class MonoAttempt implements IdempotentContext, StepCaller, CallingAttempt
     }
 
     @Override
-    public Attempt attempt() {
-        return attempt;
-    }
-
-    @Override
-    public boolean holdsLease() {
-        return call.call().holdsLease();
-    }
-
-    @Override
-    public boolean isWindowed() {
-        return method.hasWindow();
-    }
-
-    @Override
     public NativeCall call() {
         return call.call();
-    }
-
-    @Override
-    public boolean isStep() {
-        return method.step().isPresent();
     }
 
     @Override
@@ -125,13 +101,8 @@ final class MonoAttempt implements IdempotentContext, StepCaller, CallingAttempt
     }
 
     @Override
-    public CalledSteps calledSteps() {
-        return results.calledSteps();
-    }
-
-    @Override
-    public void markNotExecuted() {
-        results.markNotExecuted();
+    public AttemptResults results() {
+        return results;
     }
 
     @Override
@@ -140,18 +111,8 @@ final class MonoAttempt implements IdempotentContext, StepCaller, CallingAttempt
     }
 
     @Override
-    public void markEffectStart() {
-        results.outsideEffects().markStart();
-    }
-
-    @Override
     public void beforeKeyedCall(String destination) {
         results.outsideEffects().beforeKeyedCall(destination);
-    }
-
-    @Override
-    public void keyedCallSucceeded() {
-        results.outsideEffects().keyedCallSucceeded();
     }
 
     private Mono<Object> proceed() {

@@ -2,12 +2,10 @@
 package io.nebis.spring.core;
 
 import io.nebis.jni.Answer;
-import io.nebis.jni.Attempt;
 import io.nebis.jni.Header;
 import io.nebis.jni.NativeCall;
 import io.nebis.jni.Response;
 import io.nebis.jni.Result;
-import io.nebis.spring.IdempotentContext;
 import io.nebis.spring.StepFault;
 import io.nebis.spring.effects.Effects;
 import io.nebis.spring.effects.Writes;
@@ -15,9 +13,7 @@ import io.nebis.spring.method.IdempotentMethod;
 import io.nebis.spring.rpc.EntryPoint;
 import io.nebis.spring.rpc.EntryPoint.ReportedFailure;
 import io.nebis.spring.rules.Facts.TransactionEnd;
-import io.nebis.spring.steps.CalledSteps;
 import io.nebis.spring.steps.StepCall;
-import io.nebis.spring.support.CallingAttempt;
 import io.nebis.spring.support.CurrentAttempt;
 import io.nebis.spring.web.ControllerExchange;
 import java.lang.ref.Cleaner;
@@ -31,7 +27,7 @@ import org.aopalliance.intercept.MethodInvocation;
 import org.springframework.aop.ProxyMethodInvocation;
 
 /** A call that has claimed its key: runs the method through its plan, and ends the call. */
-final class RunningAttempt implements Execution, IdempotentContext, StepCaller, CallingAttempt {
+final class RunningAttempt implements Execution, AttemptContext {
     private static final String ATTRIBUTE = RunningAttempt.class.getName();
     /** Stands for a controller's response until Spring has rendered it. */
     private static final AttemptEnd NOT_RENDERED = AttemptEnd.of(Result.doneNotStored());
@@ -323,38 +319,13 @@ final class RunningAttempt implements Execution, IdempotentContext, StepCaller, 
     }
 
     @Override
-    public Attempt attempt() {
-        return call.attempt();
-    }
-
-    @Override
-    public boolean holdsLease() {
-        return call.holdsLease();
-    }
-
-    @Override
-    public boolean isWindowed() {
-        return method.hasWindow();
-    }
-
-    @Override
-    public boolean isStep() {
-        return method.step().isPresent();
-    }
-
-    @Override
     public ProtectedMethod protectedMethod() {
         return method;
     }
 
     @Override
-    public CalledSteps calledSteps() {
-        return results.calledSteps();
-    }
-
-    @Override
-    public void markNotExecuted() {
-        results.markNotExecuted();
+    public AttemptResults results() {
+        return results;
     }
 
     @Override
@@ -375,11 +346,6 @@ final class RunningAttempt implements Execution, IdempotentContext, StepCaller, 
     @Override
     public void beforeKeyedCall(String destination) {
         results.outsideEffects().beforeKeyedCall(destination, effects != null && effects.global().addCall());
-    }
-
-    @Override
-    public void keyedCallSucceeded() {
-        results.outsideEffects().keyedCallSucceeded();
     }
 
     private Object enter(MethodInvocation target) throws Throwable {

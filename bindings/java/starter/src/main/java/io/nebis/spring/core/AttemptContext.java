@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.core;
+
+import io.nebis.jni.Attempt;
+import io.nebis.spring.IdempotentContext;
+import io.nebis.spring.steps.CalledSteps;
+import io.nebis.spring.support.CallingAttempt;
+
+/** What the method, its steps and the cloud starter see of a running attempt, whether it blocks or is a Mono. */
+interface AttemptContext extends IdempotentContext, StepCaller, CallingAttempt {
+    AttemptResults results();
+
+    @Override
+    default Attempt attempt() {
+        return call().attempt();
+    }
+
+    @Override
+    default boolean holdsLease() {
+        return call().holdsLease();
+    }
+
+    @Override
+    default boolean isWindowed() {
+        return protectedMethod().hasWindow();
+    }
+
+    @Override
+    default boolean isStep() {
+        return protectedMethod().step().isPresent();
+    }
+
+    @Override
+    default CalledSteps calledSteps() {
+        return results().calledSteps();
+    }
+
+    @Override
+    default void markNotExecuted() {
+        results().markNotExecuted();
+    }
+
+    @Override
+    default void markEffectStart() {
+        results().outsideEffects().markStart();
+    }
+
+    @Override
+    default void keyedCallSucceeded() {
+        results().outsideEffects().keyedCallSucceeded();
+    }
+}
