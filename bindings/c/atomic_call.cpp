@@ -18,19 +18,19 @@ AtomicCall::Stage AtomicCall::start_claim() {
     row_id_ = 0;
     pending_.clear();
     if (write.existing) pending_ = claims_->find_row_id(transaction.claim().trace_id);
-    pending_.insert(pending_.begin(), claims_->claim(transaction.claim().begin, write));
+    pending_.insert(pending_.begin(), claims_->claim(transaction.claim().begin, write.row, write.existing));
     return next_claim_statement();
 }
 
 AtomicCall::Stage AtomicCall::next_claim_statement() {
     statement_ = std::move(pending_.back());
     pending_.pop_back();
-    if (pending_.empty()) ClaimStatements::add_row_id(*statement_, row_id_);
+    if (pending_.empty()) driver::ClaimStatements::add_row_id(*statement_, row_id_);
     return Stage::runs_claim;
 }
 
 AtomicCall::Stage AtomicCall::continue_claim(const nebis_claim_result& result) {
-    using Failure = ClaimStatements::Failure;
+    using Failure = driver::ClaimStatements::Failure;
     statement_.reset();
     if (row_id_ == 0) row_id_ = result.generated_id;
     constexpr std::string_view no_such_column = "42S22";  // an adopted table may have no id
@@ -87,7 +87,7 @@ AtomicCall::Stage AtomicCall::prepare(Response response) {
 
 void AtomicCall::set_finish(std::optional<SqlStatement> statement) {
     statement_ = std::move(statement);
-    if (statement_) ClaimStatements::add_row_id(*statement_, row_id_);
+    if (statement_) driver::ClaimStatements::add_row_id(*statement_, row_id_);
 }
 
 AtomicCall::Stage AtomicCall::end(const BlockingCall::End& end) {

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "blocking_call.hpp"
-#include "claim_statements.hpp"
+#include "sql/claim_statements.hpp"
 
 namespace nebis::c {
 
@@ -13,7 +13,7 @@ public:
     using Stage = BlockingCall::Stage;
 
     /// `claims` is null for `claim: before`.
-    AtomicCall(BlockingCall& blocking, std::shared_ptr<const ClaimStatements> claims)
+    AtomicCall(BlockingCall& blocking, std::shared_ptr<const driver::ClaimStatements> claims)
         : blocking_(blocking), claims_(std::move(claims)) {}
 
     /// Starts to claim the key in a new transaction.
@@ -44,7 +44,7 @@ private:
     Stage end_with(AtomicReport report);
 
     BlockingCall& blocking_;
-    std::shared_ptr<const ClaimStatements> claims_;
+    std::shared_ptr<const driver::ClaimStatements> claims_;
     std::optional<SqlStatement> statement_;
     std::vector<SqlStatement> pending_;  ///< the rest of the claim; the next statement is the last
     std::optional<Result<Response>> prepared_;

@@ -72,13 +72,14 @@ std::string take_dialect(std::vector<std::string>& settings) {
     return dialect;
 }
 
-std::shared_ptr<const ClaimStatements> claims_for(const nebis_operation& operation, std::string_view dialect) {
+std::shared_ptr<const driver::ClaimStatements> claims_for(const nebis_operation& operation, std::string_view dialect) {
     const Configuration& configuration = operation.open->configuration;
-    auto claims = ClaimStatements::make(dialect, configuration.operation_text(operation.policy, "table-name").value());
+    auto claims =
+        driver::ClaimStatements::make(dialect, configuration.operation_text(operation.policy, "table-name").value());
     if (!configuration.operation_text(operation.policy, "shards").value().empty())
         claims = Error(ErrorKind::misconfigured, "`claim: inside` with `shards` is available only in C++", {},
                        "set claim: before");
-    if (claims) return std::make_shared<const ClaimStatements>(*std::move(claims));
+    if (claims) return std::make_shared<const driver::ClaimStatements>(*std::move(claims));
     throw IdempotentException(Error(ErrorKind::misconfigured,
                                     "operation '" + operation.policy.operation + "': " + claims.error().message(), {},
                                     claims.error().hint()));

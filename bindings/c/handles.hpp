@@ -2,7 +2,6 @@
 #pragma once
 
 #include "base/handler_pool.hpp"
-#include "claim_statements.hpp"
 #include "host/hosts.hpp"
 #include "identify/request_forms.hpp"
 #include "logins.hpp"
@@ -12,6 +11,7 @@
 #include "nebis/http.hpp"
 #include "own_transaction.hpp"
 #include "resolver.hpp"
+#include "sql/claim_statements.hpp"
 
 #include <condition_variable>
 #include <deque>
@@ -72,8 +72,8 @@ struct nebis_operation {
     std::vector<std::string> settings;  ///< as the program gave them, sorted
     nebis::Policy policy;
     nebis::Operation operation;
-    std::shared_ptr<nebis::TransactionRunner> runner;         ///< set in `atomic` mode
-    std::shared_ptr<const nebis::c::ClaimStatements> claims;  ///< set for `claim: inside`
+    std::shared_ptr<nebis::TransactionRunner> runner;              ///< set in `atomic` mode
+    std::shared_ptr<const nebis::driver::ClaimStatements> claims;  ///< set for `claim: inside`
     bool own_coordinator = false;
     std::shared_ptr<nebis::c::CallbackResolver> resolver;  ///< null unless the program gave one
     std::optional<nebis::AbandonedWatch> abandoned;

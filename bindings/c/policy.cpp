@@ -111,6 +111,7 @@ bool* flag_of(Policy& policy, std::string_view key) {
     if (key == "stays") return &policy.stays;
     if (key == "refusable") return &policy.can_be_refused;
     if (key == "spring") return &policy.has_spring_settings;
+    if (key == "marks-writes") return &policy.marks_writes;
     return key == "local" ? &policy.is_local : nullptr;
 }
 

@@ -8,6 +8,7 @@
 #include "inputs.hpp"
 #include "outputs.hpp"
 #include "problems.hpp"
+#include "sql/server_errors.hpp"
 
 #include <algorithm>
 #include <initializer_list>
@@ -75,6 +76,13 @@ int nebis_http_may_replay(nebis_bytes header_name) {
 
 int nebis_grpc_code(nebis_bytes problem, int http_status, int handler_ran) {
     return static_cast<int>(nebis::remote::grpc_code_of(nebis::c::view(problem), http_status, handler_ran != 0));
+}
+
+unsigned nebis_sql_error_traits(nebis_bytes sqlstate, int mysql_number) {
+    namespace trait = nebis::driver::sql_trait;
+    static_assert(trait::refusal == NEBIS_SQL_REFUSAL && trait::transient == NEBIS_SQL_TRANSIENT &&
+                  trait::session_fault == NEBIS_SQL_SESSION_FAULT && trait::conflict == NEBIS_SQL_CONFLICT);
+    return nebis::driver::sql_error_traits(nebis::c::view(sqlstate), mysql_number);
 }
 
 int nebis_is_late_repeat(int64_t millis_after_response) {

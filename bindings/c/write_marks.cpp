@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // The C functions for an attempt that marks its writes; see runtime/attempt/write_marks.hpp.
 #include "call_handle.hpp"
-#include "claim_statements.hpp"
 #include "payload/sealed_store.hpp"
 #include "protocol/record_rules.hpp"
 #include "runtime/call/call.hpp"
+#include "sql/claim_statements.hpp"
 
 namespace api = nebis::c;
 using nebis::runtime::WriteMark;
@@ -23,10 +23,10 @@ nebis_status make_statement(const char* function, WriteMark kind, nebis_call* ca
         const nebis::runtime::ExecutionState& attempt = *execution->state();
         if (!attempt.must_mark_writes()) return NEBIS_OK;
         const nebis::Store& store = nebis::payload::without_seals(*attempt.store);
-        const auto sql = api::ClaimStatements::make(sql_dialect, std::string(store.table_name()));
+        const auto sql = nebis::driver::ClaimStatements::make(sql_dialect, std::string(store.table_name()));
         if (!sql) return misuse("the dialect must be mariadb, mysql, tidb, postgres or h2");
-        call->mark =
-            sql->mark(attempt, kind == WriteMark::write ? store.hold_mark() : nebis::protocol::completion_mark);
+        call->mark = sql->mark(attempt.trace_id, attempt.version.load(), attempt.owner,
+                               kind == WriteMark::write ? store.hold_mark() : nebis::protocol::completion_mark);
         *statement = api::show_statement(*call, call->mark);
         return NEBIS_OK;
     });

@@ -264,6 +264,8 @@ struct Policy {
     bool can_be_refused = false;
     /// Set by the C API for "spring=true": the binding applies the settings that are only for Spring.
     bool has_spring_settings = false;
+    /// Set by the C API for "marks-writes=true": its calls in `execute` mode have NEBIS_MARKS_WRITES.
+    bool marks_writes = false;
 };
 
 }  // namespace nebis

@@ -68,6 +68,7 @@ struct OperationSettings {
     StepKind step_kind = StepKind::ordered;
     std::vector<std::string> undoes;  ///< see `Policy::undoes`, and the members after it
     bool stays = false, is_local = false, can_be_refused = false;
+    bool marks_writes = false;
     UndoExtent undo_extent = UndoExtent::unstated;
 
     // lease

@@ -87,6 +87,7 @@ public:
         op_.undoes = policy.undoes;
         op_.stays = policy.stays;
         op_.is_local = policy.is_local;
+        op_.marks_writes = policy.marks_writes;
         op_.undo_extent = policy.undo_extent;
         op_.can_be_refused = policy.can_be_refused;
         if (parent) op_.step_kind = policy.step_kind;

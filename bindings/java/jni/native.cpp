@@ -124,7 +124,7 @@ void resolve(void* context, const nebis_question* question, nebis_resolution* re
 // NOLINTBEGIN(readability-identifier-naming): JNI prescribes these names
 extern "C" {
 
-JNIEXPORT jint Java_io_nebis_jni_Native_interfaceVersion(JNIEnv*, jclass) { return 9; }
+JNIEXPORT jint Java_io_nebis_jni_Native_interfaceVersion(JNIEnv*, jclass) { return 10; }
 
 JNIEXPORT jint Java_io_nebis_jni_Native_apiVersion(JNIEnv*, jclass) { return static_cast<jint>(nebis_api_version()); }
 
@@ -214,6 +214,13 @@ JNIEXPORT jint Java_io_nebis_jni_Native_grpcCode(JNIEnv* env, jclass, jbyteArray
     return guarded(env, [&] {
         Reader in(env, packed);
         return static_cast<jint>(nebis_grpc_code(in.bytes(), status, ran));
+    });
+}
+
+JNIEXPORT jint Java_io_nebis_jni_Native_sqlErrorTraits(JNIEnv* env, jclass, jbyteArray packed, jint mysql_number) {
+    return guarded(env, [&] {
+        Reader in(env, packed);
+        return static_cast<jint>(nebis_sql_error_traits(in.bytes(), mysql_number));
     });
 }
 

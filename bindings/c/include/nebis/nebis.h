@@ -127,9 +127,10 @@ nebis_status nebis_verify_token(nebis_engine* engine, nebis_bytes token, const c
 /// - "undoes=charge,second-bank": the steps whose effects that step reverses. Since version 5, like the next two.
 /// - "stays=true": that step's effect may stay if the request fails.
 /// - "local=true": that step writes only to the service's own database.
-/// - "extent=whole" or "part": how much of those effects that step reverses. Since version 6, like the next two.
+/// - "extent=whole" or "part": how much of those effects that step reverses. Since version 6, like the rest.
 /// - "refusable=true": that step can end with NEBIS_REJECTED, or return a failure.
 /// - "spring=true": the program applies `effects` and `failure-expression`, as the Spring starter does.
+/// - "marks-writes=true": its calls have NEBIS_MARKS_WRITES. From `defaults: "0.7"` on, `lock.skip-atomic` covers them.
 nebis_status nebis_register(nebis_engine* engine, const char* name, const char* const* settings,
                             nebis_operation** operation);
 /// The effective value of one of the operation's settings, such as "duplicate-handler".
@@ -394,6 +395,17 @@ nebis_redelivery nebis_redelivery_for(nebis_bytes problem);
 
 /// The gRPC status code for a `problem`. `http_status` counts only for "rejected". Since version 6.
 int nebis_grpc_code(nebis_bytes problem, int http_status, int handler_ran);
+
+enum {
+    NEBIS_SQL_REFUSAL = 1,        ///< the server did not apply the statement
+    NEBIS_SQL_TRANSIENT = 2,      ///< the same statement may succeed later
+    NEBIS_SQL_SESSION_FAULT = 4,  ///< PostgreSQL or a pooler can also send it after a commit
+    NEBIS_SQL_CONFLICT = 8        ///< the statement lost against another transaction, or was cancelled
+};
+
+/// What an SQL error says about the statement that caused it, as a sum of those values. `mysql_number` is the error
+/// number of MySQL, MariaDB or TiDB, and otherwise 0. Since version 6.
+unsigned nebis_sql_error_traits(nebis_bytes sqlstate, int mysql_number);
 
 // ---- your own message consumer
 //

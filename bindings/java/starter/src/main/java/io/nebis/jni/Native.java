@@ -7,7 +7,7 @@ package io.nebis.jni;
  */
 final class Native {
     /** The version of this interface; the library must report the same. */
-    static final int VERSION = 9;
+    static final int VERSION = 10;
 
     private Native() { }
 
@@ -44,6 +44,8 @@ final class Native {
     static native int parseDefaults(byte[] text);
 
     static native int grpcCode(byte[] problem, int httpStatus, boolean handlerRan);
+
+    static native int sqlErrorTraits(byte[] state, int mysqlNumber);
 
     static native boolean isLateRepeat(long millisAfterResponse);
 

@@ -50,6 +50,13 @@ public final class NativeRules {
         return Native.grpcCode(new Packer(64).text(problem).array(), httpStatus, handlerRan);
     }
 
+    /** Returns what an SQL error says about its statement. The state may be null; other servers have the number 0. */
+    public static boolean sqlErrorHas(SqlTrait trait, String state, int mysqlNumber) {
+        NativeLibrary.load();
+        int traits = Native.sqlErrorTraits(new Packer(16).text(state == null ? "" : state).array(), mysqlNumber);
+        return (traits & 1 << trait.ordinal()) != 0;
+    }
+
     /** Returns whether the same content is too late to be a double click. */
     public static boolean isLateRepeat(long millisAfterResponse) {
         NativeLibrary.load();

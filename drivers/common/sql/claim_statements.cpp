@@ -1,24 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "claim_statements.hpp"
+#include "sql/claim_statements.hpp"
 
 #include "base/digest.hpp"
 #include "sql/record_columns.hpp"
+#include "sql/server_errors.hpp"
 
-#include <algorithm>
-#include <array>
-
-namespace nebis::c {
+namespace nebis::driver {
 namespace {
 
 constexpr const char* mariadb_no_wait = "SET STATEMENT innodb_lock_wait_timeout = 0 FOR ";
-constexpr int mysql_lock_timeout = 1205;
-/// Also a row that changed after the snapshot, a cancelled statement, and TiDB's write conflict.
-constexpr std::array mysql_conflicts{mysql_lock_timeout, 1020, 1317, 1969, 9007};
-/// A duplicate key, a lock timeout and a concurrent update.
-constexpr std::array h2_conflicts{23505, 50200, 90131};
-constexpr std::array<std::string_view, 4> timeout_states{"HYT00", "70100", "57014", "55P03"};
-
-bool is_among(const auto& values, const auto& value) { return std::ranges::find(values, value) != values.end(); }
 
 }  // namespace
 
@@ -66,7 +56,8 @@ ClaimStatements::ClaimStatements(Dialect dialect, const std::string& table) : di
     }
 }
 
-SqlStatement ClaimStatements::claim(const BeginRequest& request, const runtime::HostTransaction::Write& write) const {
+SqlStatement ClaimStatements::claim(const BeginRequest& request, const protocol::RowHead& row,
+                                    const std::optional<protocol::RowHead>& old) const {
     using Parameter = SqlStatement::Parameter;
     const auto integer = [](auto value) {
         return Parameter{.kind = Parameter::Kind::integer, .integer = static_cast<std::int64_t>(value)};
@@ -77,12 +68,11 @@ SqlStatement ClaimStatements::claim(const BeginRequest& request, const runtime::
     const auto bytes = [](std::string_view value) {
         return Parameter{.kind = Parameter::Kind::bytes, .bytes = std::string(value)};
     };
-    const protocol::RowHead& row = write.row;
     std::vector parameters{text(request.operation),
                            integer(row.version),
-                           bytes(driver::bytes_of(row.owner)),
+                           bytes(bytes_of(row.owner)),
                            integer(row.attempts),
-                           bytes(driver::stored(row.request_hash)),
+                           bytes(stored(row.request_hash)),
                            integer(row.lease_expire_time),
                            integer(row.expire_time),
                            integer(row.update_time),
@@ -90,10 +80,9 @@ SqlStatement ClaimStatements::claim(const BeginRequest& request, const runtime::
                            bytes(request.request_snapshot),
                            integer(row.attempts == 1 ? row.update_time : 0),
                            bytes(request.trace_id)};
-    if (const auto& old = write.existing) {
-        parameters.insert(parameters.end(),
-                          {integer(old->version), bytes(driver::bytes_of(old->owner)), integer(old->status),
-                           integer(old->lease_expire_time), integer(old->expire_time)});
+    if (old) {
+        parameters.insert(parameters.end(), {integer(old->version), bytes(bytes_of(old->owner)), integer(old->status),
+                                             integer(old->lease_expire_time), integer(old->expire_time)});
         return {update_, std::move(parameters)};
     }
     const std::span key(reinterpret_cast<const unsigned char*>(request.trace_id.data()), request.trace_id.size());
@@ -101,13 +90,14 @@ SqlStatement ClaimStatements::claim(const BeginRequest& request, const runtime::
     return {insert_, std::move(parameters)};
 }
 
-SqlStatement ClaimStatements::mark(const runtime::ExecutionState& attempt, std::string_view hold_mark) const {
+SqlStatement ClaimStatements::mark(std::string_view trace_id, std::uint64_t version, const Owner& owner,
+                                   std::string_view hold_mark) const {
     using Kind = SqlStatement::Parameter::Kind;
     return {mark_,
             {{.kind = Kind::text, .bytes = std::string(hold_mark)},
-             {.kind = Kind::bytes, .bytes = attempt.trace_id},
-             {.kind = Kind::integer, .integer = static_cast<std::int64_t>(attempt.version.load())},
-             {.kind = Kind::bytes, .bytes = std::string(driver::bytes_of(attempt.owner))},
+             {.kind = Kind::bytes, .bytes = std::string(trace_id)},
+             {.kind = Kind::integer, .integer = static_cast<std::int64_t>(version)},
+             {.kind = Kind::bytes, .bytes = std::string(bytes_of(owner))},
              {.kind = Kind::integer, .integer = static_cast<std::int64_t>(RecordStatus::processing)}}};
 }
 
@@ -135,12 +125,13 @@ int ClaimStatements::timeout_seconds() const noexcept {
 
 ClaimStatements::Failure ClaimStatements::classify(const char* sqlstate, int vendor_code) const noexcept {
     if (sqlstate == nullptr) return dialect_ == Dialect::postgres ? Failure::blocked : Failure::locked;
-    const std::string_view state = sqlstate;
-    if (dialect_ == Dialect::mariadb && vendor_code == mysql_lock_timeout) return Failure::blocked;
-    if (dialect_ == Dialect::h2 && is_among(h2_conflicts, vendor_code)) return Failure::blocked;
-    const bool conflict =
-        state.starts_with("40") || is_among(timeout_states, state) || is_among(mysql_conflicts, vendor_code);
-    return conflict ? Failure::aborted : Failure::other;
+    // After these, MariaDB and H2 undo only the statement.
+    const auto* const known = dialect_ == Dialect::h2 ? find_error_by_state(ErrorReader::plain_sql, sqlstate)
+                                                      : find_error_by_number(ErrorReader::plain_sql, vendor_code);
+    const std::string_view code = known ? known->code : "";
+    if (dialect_ == Dialect::mariadb && code == "lock-timeout") return Failure::blocked;
+    if (dialect_ == Dialect::h2 && (code == "lock-timeout" || code == "duplicate")) return Failure::blocked;
+    return (sql_error_traits(sqlstate, vendor_code) & sql_trait::conflict) != 0 ? Failure::aborted : Failure::other;
 }
 
-}  // namespace nebis::c
+}  // namespace nebis::driver

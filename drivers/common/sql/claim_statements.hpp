@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "runtime/attempt/execution_state.hpp"
-#include "runtime/attempt/host_transaction.hpp"
+#include "nebis/store.hpp"
+#include "protocol/record_rules.hpp"
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
-namespace nebis::c {
+namespace nebis::driver {
 
 /// The SQL with which a program's transaction claims a key for `claim: inside`. It leaves nothing in the session, and
 /// on MySQL it reads no table, because that would start the transaction's snapshot before the handler takes its locks.
@@ -24,10 +25,12 @@ public:
     /// **Errors**: `misconfigured` for an unknown dialect.
     static Result<ClaimStatements> make(std::string_view dialect, const std::string& table);
 
-    /// The statement changes one row if it claims the key.
-    SqlStatement claim(const BeginRequest& request, const runtime::HostTransaction::Write& write) const;
+    /// The statement changes one row if it claims the key. It inserts `row`, or replaces a row that is still `old`.
+    SqlStatement claim(const BeginRequest& request, const protocol::RowHead& row,
+                       const std::optional<protocol::RowHead>& old) const;
     /// The statement changes one row if the attempt still has its record; see `nebis_mark_statement`.
-    SqlStatement mark(const runtime::ExecutionState& attempt, std::string_view hold_mark) const;
+    SqlStatement mark(std::string_view trace_id, std::uint64_t version, const Owner& owner,
+                      std::string_view hold_mark) const;
     /// Statements to run before a take-over, in reverse order. One of them reports the row's id as a generated id.
     std::vector<SqlStatement> find_row_id(std::string_view trace_id) const;
     /// Adds the primary key to an UPDATE. Through the key's index, MariaDB would also lock the gap before the key, and
@@ -47,4 +50,4 @@ private:
     std::string table_, insert_, update_, mark_;
 };
 
-}  // namespace nebis::c
+}  // namespace nebis::driver
