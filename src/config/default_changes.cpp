@@ -468,6 +468,12 @@ constexpr auto changes_of_0_7 = std::to_array<DefaultChange>({
      .before = "A database step's effect is listed only if an undo step names it. All undo steps are alternatives.",
      .after = "Its effect is listed unless it was undone or `stays`. The start fails if a step leaves this open.",
      .to_override = "the operation's `defaults`"},
+    {.flag = NEBIS_FLAG(skips_redis_for_marked_writes),
+     .subject = "Spring: a `DATABASE` method above a transactional service, if the starter finds Redis by itself",
+     .level = DefaultChange::Level::operation,
+     .before = "It takes the lock in Redis, which also caches its responses.",
+     .after = "It [skips Redis](../guide/locks.md#redis-as-a-cache-only). The database answers late duplicates.",
+     .to_override = "`lock.skip-atomic: false`"},
 });
 static_assert(changes_of_0_7.size() <= 8, "each row is a behaviour that must be tested both ways for good");
 

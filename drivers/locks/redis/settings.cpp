@@ -33,10 +33,11 @@ std::vector<DriverKey> keys() {
         "cache-only", DriverKey::Kind::flag, "false",
         "`atomic` operations use only the result cache and take no lock, except with `claim: inside`, `fail-open: "
         "false` or `profile: article`. The Spring starter turns it on if it finds Redis by itself."));
-    all.push_back(driver::driver_key(
-        "skip-atomic", DriverKey::Kind::flag, "false",
-        "The requests that `cache-only` describes do not use Redis at all. From `defaults: \"0.6\"` on, the Spring "
-        "starter turns it on if it finds Redis by itself and `cache-only` is not set."));
+    all.push_back(
+        driver::driver_key("skip-atomic", DriverKey::Kind::flag, "false",
+                           "The requests that `cache-only` describes do not use Redis at all. From `defaults: \"0.7\"` "
+                           "on, nor does a Spring method above a transactional service. From `\"0.6\"` on, the Spring "
+                           "starter turns it on if it finds Redis by itself and `cache-only` is not set."));
     all.push_back(driver::driver_key(
         "wake", DriverKey::Kind::flag, "true",
         "Notify waiting duplicates in other processes when an attempt ends. With `false` they poll the store."));

@@ -89,6 +89,7 @@ struct Behaviours {
     bool refuses_unsafe_entry_points = false;
     bool keeps_key_after_write = false;
     bool counts_database_steps = false;
+    bool skips_redis_for_marked_writes = false;
 };
 
 using BehaviourFlag = bool Behaviours::*;

@@ -37,7 +37,7 @@ final class Report {
                 Ratio.toHand("fresh-bridge", "fresh", false, 1),
                 new Ratio("fresh-one-commit-to-default", "fresh-one-commit", "fresh", false, 1.1),
                 Ratio.toHand("http", "http", false, 1.2),
-                Ratio.toHand("http-layered", "http", false, 1),
+                Ratio.toHand("http-layered", "http", false, 1.15),
                 Ratio.toHand("http-virtual", "http-virtual", false, 1.1),
                 Ratio.toHand("mixed", "mixed", true, freshAim),
                 Ratio.toHand("duplicates", "duplicates", true, 6),

@@ -15,7 +15,6 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.ResultSetMetaData;
 import java.sql.SQLException;
-import java.sql.Savepoint;
 import java.sql.Types;
 import java.util.HashSet;
 import java.util.List;
@@ -33,8 +32,8 @@ final class Database implements WriteMark.RecordDatabase {
     private static final String GALERA = "wsrep_on";
     private static final String SNAPSHOTS = "innodb_snapshot_isolation";
     private static final String TIMEOUT_ROLLS_BACK = "innodb_rollback_on_timeout";
-    /** A missing table or right, and a read-only or failed transaction. A filter's refusal has no state. */
-    private static final String HARMLESS_ERRORS = "42...|90096|25006|25P02";
+    /** A missing table or right, and a read-only transaction. A filter's refusal has no state. */
+    private static final String HARMLESS_ERRORS = "42...|90096|25006";
     private static final String REQUIRED = "trace_id, biz_type, status, version, owner, attempts, request_hash, "
             + "lease_expire_time, expire_time, create_time, update_time";
 
@@ -49,6 +48,8 @@ final class Database implements WriteMark.RecordDatabase {
     private final Set<String> enabledVariables = new HashSet<>();
     private final boolean mariadb;
     private final boolean tidb;
+    /** Null except on PostgreSQL. */
+    private final SavepointUpdates savepointUpdates;
     /** Whether all tables with {@code claim: inside} have the AUTO_INCREMENT column {@code id}. */
     private volatile boolean generatesIds;
     /** On PostgreSQL, the pool's latest user and the one before it. */
@@ -64,6 +65,7 @@ final class Database implements WriteMark.RecordDatabase {
         mariadb = about.getDatabaseProductVersion().contains("MariaDB");
         tidb = about.getDatabaseProductVersion().contains("TiDB");
         generatesIds = mariadb;
+        savepointUpdates = isPostgres() ? new SavepointUpdates(about) : null;
         defaultIsolation = connection.getTransactionIsolation();
         // MySQL's driver adds the client's host to the user name.
         location = isMysql() || isPostgres() ? NativeRules.location(about.getURL(), connection.getCatalog(),
@@ -247,15 +249,14 @@ final class Database implements WriteMark.RecordDatabase {
         if (statement == null) {
             return false;
         }
-        Savepoint before = null;
+        if (savepointUpdates != null) {
+            return savepointUpdates.run(connection, statement);
+        }
         try (PreparedStatement update = connection.prepareStatement(withoutSnapshot(statement))) {
-            before = isPostgres() ? connection.setSavepoint() : null;
             bind(update, statement);
             return update.executeUpdate() > 0;
         } catch (SQLException failure) {
-            if (before != null) {
-                connection.rollback(before);
-            } else if (failure.getSQLState() != null && !failure.getSQLState().matches(HARMLESS_ERRORS)) {
+            if (failure.getSQLState() != null && !failure.getSQLState().matches(HARMLESS_ERRORS)) {
                 throw failure;
             }
             return false;
@@ -268,7 +269,7 @@ final class Database implements WriteMark.RecordDatabase {
                 + statement.text();
     }
 
-    private static void bind(PreparedStatement prepared, Statement statement) throws SQLException {
+    static void bind(PreparedStatement prepared, Statement statement) throws SQLException {
         int position = 0;
         for (Object parameter : statement.parameters()) {
             position++;

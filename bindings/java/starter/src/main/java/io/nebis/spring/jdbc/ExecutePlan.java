@@ -6,6 +6,7 @@ import io.nebis.spring.core.TransactionPlan;
 import io.nebis.spring.effects.Completion;
 import io.nebis.spring.effects.GlobalWrites;
 import io.nebis.spring.effects.WriteMark;
+import java.util.ArrayList;
 import java.util.List;
 import org.aopalliance.intercept.MethodInvocation;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -34,7 +35,14 @@ record ExecutePlan(boolean transactional, boolean rollbackUndoesEffect, WriteMar
 
     @Override
     public List<String> settings() {
-        return rollbackUndoesEffect ? List.of("unlisted=fail") : List.of();
+        List<String> settings = new ArrayList<>();
+        if (rollbackUndoesEffect) {
+            settings.add("unlisted=fail");
+        }
+        if (marks != null) {
+            settings.add("marks-writes=true");
+        }
+        return settings;
     }
 
     @Override
