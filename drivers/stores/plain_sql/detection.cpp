@@ -87,12 +87,18 @@ private:
 
     Dialect with_variables(Product product) {
         const Rows variables =
-            ask("SHOW SESSION VARIABLES WHERE Variable_name IN ('max_allowed_packet', 'tidb_txn_mode', 'wsrep_on', "
+            ask("SHOW SESSION VARIABLES WHERE Variable_name IN ('max_allowed_packet', 'tidb_txn_mode', "
+                "'transaction_isolation', 'wsrep_on', "
                 "'wsrep_provider')");
         // TiDB can be configured to report any version.
-        return {row_named(variables, "tidb_txn_mode") ? Product::tidb : product,
-                value_named(variables, "wsrep_on") == "ON" && value_named(variables, "wsrep_provider") != "none",
-                base::parse_number<std::size_t>(value_named(variables, "max_allowed_packet")).value_or(0)};
+        Dialect dialect{
+            row_named(variables, "tidb_txn_mode") ? Product::tidb : product,
+            value_named(variables, "wsrep_on") == "ON" && value_named(variables, "wsrep_provider") != "none",
+            base::parse_number<std::size_t>(value_named(variables, "max_allowed_packet")).value_or(0)};
+        const std::string isolation = value_named(variables, "transaction_isolation");
+        dialect.reads_without_settings = dialect.is(Product::mysql) && !dialect.galera &&
+                                         (isolation == "READ-COMMITTED" || isolation == "REPEATABLE-READ");
+        return dialect;
     }
 
     Connection& connection_;

@@ -26,6 +26,8 @@ struct Dialect {
     /// For InnoDB: the unique index on trace_id. An adopted table may have another name for it.
     std::string key_index = "uk_trace_id";
     Persistence persistence = Persistence::by_server;
+    /// For MySQL: the pool's isolation level lets a plain SELECT read only committed rows, and without locks.
+    bool reads_without_settings = false;
 
     bool is(Product other) const noexcept { return product == other; }
     bool innodb() const noexcept { return is(Product::mysql) || is(Product::mariadb); }

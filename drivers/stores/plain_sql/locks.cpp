@@ -21,6 +21,14 @@ std::string advisory_lock(const std::string& subject) {
     return "CAST(pg_try_advisory_xact_lock(hashtextextended(" + subject + ", 0)) AS int4)";
 }
 
+std::string named_key_locks(Transaction& transaction, const Keys& keys) {
+    const std::string prefix = transaction.database().table + "/";
+    std::string locks;
+    for (const std::string_view key : keys)
+        append_item(locks, transaction.named_lock(lock_name("nebis:", prefix + std::string(key), key_lock_digits), 0));
+    return locks;
+}
+
 }  // namespace
 
 bool has_key_locks(const Dialect& dialect) noexcept { return dialect.innodb() || dialect.is(Product::postgres); }
@@ -31,14 +39,8 @@ std::string try_key_lock(const Transaction& transaction, const std::string& colu
 
 std::string try_key_locks(Transaction& transaction, const Keys& keys) {
     if (!has_key_locks(transaction.dialect())) return "'" + std::string(keys.size(), '1') + "'";
-    const std::string prefix = transaction.database().table + "/";
-    if (transaction.dialect().innodb()) {
-        std::string locks;
-        for (const std::string_view key : keys)
-            append_item(locks,
-                        transaction.named_lock(lock_name("nebis:", prefix + std::string(key), key_lock_digits), 0));
-        return transaction.lock_at_start("CONCAT(" + locks + ")");
-    }
+    if (transaction.dialect().innodb())
+        return transaction.lock_at_start("CONCAT(" + named_key_locks(transaction, keys) + ")");
     Row values;
     for (const std::string_view key : keys) values.push_back(bytes_value(key));
     return "array_to_string(ARRAY(SELECT " + try_key_lock(transaction, "new_key") + " FROM unnest(" +
@@ -72,6 +74,12 @@ void CommitLocks::add(const protocol::RowHead& written, std::string_view trace_i
 void CommitLocks::lock_and_commit() {
     if (!locks_.empty()) transaction_.prepare(statement());
     transaction_.commit();
+}
+
+// After a transaction, the variable has a '-' between the results of releasing these locks, which are at least two.
+std::string CommitLocks::take_with_key_locks(const Keys& keys) {
+    return transaction_.lock_at_start("CONCAT(" + named_key_locks(transaction_, keys) + ", " + locks_ + ")") + " = '" +
+           std::string(2 * keys.size(), '1') + "'";
 }
 
 std::string durable_status(const Dialect& dialect) {

@@ -29,6 +29,9 @@ public:
     /// The statement that takes the locks, for a caller that commits by itself.
     std::string statement() const { return "DO " + locks_; }
     void lock_and_commit();
+    /// For `Transaction::write_alone`: takes these locks and those of the keys at the start. Returns a condition that
+    /// is true if this session has them all.
+    std::string take_with_key_locks(const Keys& keys);
 
 private:
     Transaction& transaction_;

@@ -19,10 +19,6 @@ enum class ClaimFact : std::uint8_t {
     inserted,  ///< a text with '1' for each key that was inserted, and '0' for the others
 };
 
-constexpr const char* claim_columns =
-    " (trace_id, biz_type, status, owner, request_hash, instance, request_body, lease_expire_time, expire_time, "
-    "version, attempts, create_time, update_time, outcome_ref) ";
-
 /// The first seven of `claim_columns`.
 Row given_values(const BeginRequest& request) {
     return {bytes_value(request.trace_id),

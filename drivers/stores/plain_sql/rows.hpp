@@ -38,6 +38,11 @@ inline constexpr const char* head_columns =
     "trace_id, NULL, status, version, owner, attempts, request_hash, lease_expire_time, expire_time, create_time, "
     "update_time, NULL, outcome_ref, NULL, NULL";
 
+/// The columns that the quick claims insert.
+inline constexpr const char* claim_columns =
+    " (trace_id, biz_type, status, owner, request_hash, instance, request_body, lease_expire_time, expire_time, "
+    "version, attempts, create_time, update_time, outcome_ref) ";
+
 /// A row that starts with `record_columns`.
 struct RecordRow {
     /// Selected in place of the status of a row whose commit is not yet durable.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "session.hpp"
 
+#include "mysql_claim.hpp"
 #include "payload/record_details.hpp"
 #include "quick_claim.hpp"
 #include "table.hpp"
@@ -78,8 +79,11 @@ void Session::write_or_split(const Batch& batch, Deadline deadline, bool quickly
     const std::size_t size = batch.finishes.size() + batch.begins.size();
     std::vector<std::size_t> open;
     const auto work = [&](Transaction& transaction) {
-        if (quickly && batch.finishes.empty() && transaction.joins())
+        const bool only_claims = quickly && batch.finishes.empty();
+        if (only_claims && transaction.joins())
             open = quick_claim(transaction, batch.begins, batch.begun);
+        else if (only_claims && transaction.dialect().reads_without_settings)
+            open = mysql_claim(transaction, batch.begins, batch.begun);
         else
             write_batch(transaction, batch);
     };

@@ -24,15 +24,38 @@ std::vector<SessionSetting> mysql_settings(const Dialect& dialect) {
     return all;
 }
 
-Statements open_mysql(const Dialect& dialect, const std::string& locks) {
+/// Auto-commit comes first: turning it on ends the transaction of an earlier read, so the isolation applies at once.
+std::vector<SessionSetting> auto_commit_settings(const Dialect& dialect) {
+    std::vector<SessionSetting> all = mysql_settings(dialect);
+    all.insert(all.begin(), {"autocommit", "1"});
+    return all;
+}
+
+std::string apply_settings(const std::vector<SessionSetting>& settings, const std::string& locks) {
     std::string set;
-    for (const SessionSetting& setting : mysql_settings(dialect))
+    for (const SessionSetting& setting : settings)
         append_item(set, "@nebis_" + setting.name + " = @@session." + setting.name + ", SESSION " + setting.name +
                              " = " + setting.value);
     if (!locks.empty()) append_item(set, std::string(locks_variable) + " = " + locks);
+    return "SET " + set;
+}
+
+std::string restore_settings(const std::vector<SessionSetting>& settings, std::span<const std::string> lock_names) {
+    // RELEASE_ALL_LOCKS would also release locks that the application has left on this connection.
+    std::string set, releases;
+    for (const std::string& name : lock_names) append_item(releases, "RELEASE_LOCK(" + name + ")");
+    if (!releases.empty()) set = std::string(locks_variable) + " = CONCAT_WS('-', " + releases + ")";
+    for (const SessionSetting& setting : settings)
+        append_item(set, "SESSION " + setting.name + " = @nebis_" + setting.name);
+    // If a later transaction fails before it has saved the settings, the NULL keeps it from restoring these.
+    return "SET " + set + ", @nebis_sql_mode = NULL";
+}
+
+Statements open_mysql(const Dialect& dialect, const std::string& locks) {
+    const std::string set = apply_settings(mysql_settings(dialect), locks);
     if (dialect.is(Product::mariadb))
-        return {"SET " + set, "SET TRANSACTION ISOLATION LEVEL READ COMMITTED", "START TRANSACTION"};
-    return {"SET " + set, dialect.is(Product::tidb) ? "BEGIN PESSIMISTIC" : "START TRANSACTION"};
+        return {set, "SET TRANSACTION ISOLATION LEVEL READ COMMITTED", "START TRANSACTION"};
+    return {set, dialect.is(Product::tidb) ? "BEGIN PESSIMISTIC" : "START TRANSACTION"};
 }
 
 /// Without the planner settings, a plan that was made for a small table would scan it on each request.
@@ -97,14 +120,13 @@ Statements closing_statements(const Dialect& dialect, const std::string& end, st
         return {end, "SET LOCK_TIMEOUT @nebis_lock_timeout",
                 "EXECUTE IMMEDIATE '" + std::string(h2_set_isolation) + "' || @nebis_isolation",
                 "SET @nebis_lock_timeout = NULL", "SET @nebis_isolation = NULL"};
-    // RELEASE_ALL_LOCKS would also release locks that the application has left on this connection.
-    std::string set, releases;
-    for (const std::string& name : lock_names) append_item(releases, "RELEASE_LOCK(" + name + ")");
-    if (!releases.empty()) set = std::string(locks_variable) + " = CONCAT_WS('-', " + releases + ")";
-    for (const SessionSetting& setting : mysql_settings(dialect))
-        append_item(set, "SESSION " + setting.name + " = @nebis_" + setting.name);
-    // If a later transaction fails before it has saved the settings, the NULL keeps it from restoring these.
-    return {end + " AND NO CHAIN NO RELEASE", "SET " + set + ", @nebis_sql_mode = NULL"};
+    return {end + " AND NO CHAIN NO RELEASE", restore_settings(mysql_settings(dialect), lock_names)};
+}
+
+Statements around_single_write(const Dialect& dialect, const std::string& locks, std::string write,
+                               std::span<const std::string> lock_names) {
+    const std::vector<SessionSetting> settings = auto_commit_settings(dialect);
+    return {apply_settings(settings, locks), std::move(write), restore_settings(settings, lock_names)};
 }
 
 }  // namespace nebis::plain_sql

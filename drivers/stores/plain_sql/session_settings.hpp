@@ -23,6 +23,11 @@ bool should_open_again(const Dialect& dialect, const Replies& opening);
 /// Starts with `end`, which is COMMIT or ROLLBACK. Also releases the named locks.
 Statements closing_statements(const Dialect& dialect, const std::string& end, std::span<const std::string> lock_names);
 
+/// For MySQL: three statements, of which the second is `write` and commits by itself. The third fails in another
+/// session.
+Statements around_single_write(const Dialect& dialect, const std::string& locks, std::string write,
+                               std::span<const std::string> lock_names);
+
 /// For H2, outside a transaction: puts all earlier commits on disk, and makes H2 write later ones to its file at once.
 Statements sync_statements();
 

@@ -32,10 +32,14 @@ Keys keys_of(const Rows& rows) {
 }
 
 std::string Table::durable_columns(const std::string& with_bodies) const {
-    return "trace_id, biz_type, " + durable_status(dialect_) +
-           ", version, owner, attempts, request_hash, lease_expire_time, expire_time, create_time, update_time, "
-           "instance, outcome_ref, CASE WHEN " +
-           with_bodies + " THEN request_body END, CASE WHEN " + with_bodies + " THEN response_body END";
+    // A peek has the application's result character set.
+    const auto text = [&](const std::string& column) {
+        return dialect_.reads_without_settings ? "CAST(CONVERT(" + column + " USING utf8mb4) AS BINARY)" : column;
+    };
+    return "trace_id, " + text("biz_type") + ", " + durable_status(dialect_) +
+           ", version, owner, attempts, request_hash, lease_expire_time, expire_time, create_time, update_time, " +
+           text("instance") + ", " + text("outcome_ref") + ", CASE WHEN " + with_bodies +
+           " THEN request_body END, CASE WHEN " + with_bodies + " THEN response_body END";
 }
 
 std::string Table::columns_for(std::span<const BeginRequest> begins) {

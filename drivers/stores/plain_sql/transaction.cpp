@@ -59,12 +59,15 @@ Transaction::Transaction(Database& database, Purpose purpose, Deadline deadline)
       parameters_(dialect_) {}
 
 Transaction::~Transaction() {
-    if (state_ == State::open) {
-        const Deadline until = std::max<Deadline>(deadline_, std::chrono::steady_clock::now() + rollback_grace);
-        if (run(encode(closing_statements(dialect_, "ROLLBACK", lock_names_)), true, until).failure)
-            state_ = State::broken;
-    }
+    if (state_ == State::open && !tidy(closing_statements(dialect_, "ROLLBACK", lock_names_))) state_ = State::broken;
+    // With auto-commit off, the read has begun a transaction.
+    if (state_ == State::peeked && !tidy({"ROLLBACK AND NO CHAIN NO RELEASE"})) state_ = State::broken;
     if (state_ == State::broken) connection_->discard();
+}
+
+bool Transaction::tidy(Statements statements) {
+    const Deadline until = std::max<Deadline>(deadline_, std::chrono::steady_clock::now() + rollback_grace);
+    return !run(encode(std::move(statements)), true, until).failure;
 }
 
 void Transaction::write(std::string sql) {
@@ -110,6 +113,34 @@ std::size_t Transaction::write_and_commit(const std::string& sql) {
     return static_cast<std::size_t>(joins() ? number_of(reply.rows.at(0).at(0)) : reply.changed);
 }
 
+Rows Transaction::peek(std::string sql) {
+    check_deadline(deadline_);
+    const std::vector<SqlStatement> encoded = encode({std::move(sql)});
+    check_sizes(encoded);
+    Replies result = run(encoded, false, deadline_);
+    state_ = State::peeked;
+    if (result.failure) fail_with(*result.failure, false);
+    return std::move(result.replies.at(0).rows);
+}
+
+std::size_t Transaction::write_alone(std::string sql) {
+    check_deadline(deadline_);
+    const Statements statements = around_single_write(dialect_, first_locks_, std::move(sql), lock_names_);
+    const std::vector<SqlStatement> encoded = encode(statements);
+    check_sizes(encoded);
+    const Replies result = run(encoded, true, deadline_);
+    state_ = result.failure ? State::broken : State::closed;
+    if (!result.failure) return static_cast<std::size_t>(result.replies.at(1).changed);
+    // A driver may have repeated the write in a new session, where it changed nothing.
+    if (result.replies.size() == 2) fail(unproven_commit(dialect_));
+    const bool write_failed = result.replies.size() == 1;
+    if (write_failed && error_of(dialect_, *result.failure).kind() != ErrorKind::maybe_applied) {
+        if (!tidy({statements.back()})) fail(unproven_commit(dialect_));
+        state_ = State::closed;
+    }
+    fail_with(*result.failure, write_failed && result.failure->sent);
+}
+
 std::string Transaction::named_lock(const std::string& name, int wait_seconds) {
     lock_names_.push_back(name);
     return "GET_LOCK(" + name + ", " + std::to_string(wait_seconds) + ") <=> 1";
@@ -146,6 +177,12 @@ std::vector<SqlStatement> Transaction::encode(Statements statements) const {
     return encoded;
 }
 
+void Transaction::check_sizes(std::span<const SqlStatement> statements) const {
+    for (const SqlStatement& statement : statements)
+        if (dialect_.max_packet != 0 && statement.text.size() + packet_overhead > dialect_.max_packet)
+            fail(too_big(dialect_));
+}
+
 Replies Transaction::run(std::span<const SqlStatement> statements, bool ends, Deadline deadline) {
     return dialect_.mysql_family() ? connection_->run_in_transaction(statements, ends, deadline)
                                    : connection_->run(statements, deadline);
@@ -165,9 +202,7 @@ Reply Transaction::send(bool then_commit) {
         for (std::string& sql : closing_statements(dialect_, "COMMIT", lock_names_))
             statements.push_back(std::move(sql));
     const std::vector<SqlStatement> encoded = encode(std::move(statements));
-    for (const SqlStatement& statement : encoded)
-        if (dialect_.max_packet != 0 && statement.text.size() + packet_overhead > dialect_.max_packet)
-            fail(too_big(dialect_));
+    check_sizes(encoded);
 
     Replies result = run(encoded, then_commit, deadline_);
     for (int tries = 1; tries < opening_tries && state_ == State::unopened && should_open_again(dialect_, result);

@@ -40,6 +40,13 @@ public:
     /// Returns the number of rows that the statement changed.
     std::size_t write_and_commit(const std::string& sql);
 
+    // For MySQL, which takes one statement at a time. These two are in place of all calls above.
+    /// Reads with the application's session settings. Call it first.
+    Rows peek(std::string sql);
+    /// Runs a statement that commits by itself, and returns the number of rows that it changed. It must change none
+    /// unless the result of `lock_at_start` shows that this session has the locks.
+    std::size_t write_alone(std::string sql);
+
     /// For the MySQL family: an expression that is 1 if it gets the named lock, and otherwise 0. `name` is SQL. The
     /// lock is released after the transaction.
     std::string named_lock(const std::string& name, int wait_seconds);
@@ -49,9 +56,12 @@ public:
     [[noreturn]] void refuse_read_only();
 
 private:
-    enum class State : std::uint8_t { unopened, open, closed, broken };
+    enum class State : std::uint8_t { unopened, peeked, open, closed, broken };
 
     std::vector<SqlStatement> encode(Statements statements) const;
+    void check_sizes(std::span<const SqlStatement> statements) const;
+    /// Runs statements that clean up after the work, even a little past the deadline. Returns whether they succeeded.
+    bool tidy(Statements statements);
     Replies run(std::span<const SqlStatement> statements, bool ends, Deadline deadline);
     /// Sends the queue, and returns the reply to its last statement.
     Reply send(bool then_commit);

@@ -21,7 +21,9 @@ using testing::HasSubstr;
 Deadline limit() { return std::chrono::steady_clock::now() + std::chrono::minutes(1); }
 
 bool contains(const std::string& text, const std::string& part) { return text.find(part) != std::string::npos; }
-bool commits(const std::string& sql) { return sql.ends_with("COMMIT") || contains(sql, "COMMIT AND"); }
+bool commits(const std::string& sql) {
+    return sql.ends_with("COMMIT") || contains(sql, "COMMIT AND") || contains(sql, "WHERE @nebis_locks");
+}
 
 template <class T>
 std::string code_of(const Result<T>& result) {
@@ -390,6 +392,125 @@ TEST_P(PlainInnodb, a_server_without_durable_commits_is_refused) {
     EXPECT_EQ(code_of(plain_sql::store(pool_, {}, table_)->verify(limit())), "mysql-not-durable");
 }
 
+/// MySQL's own way to claim keys. The pool has auto-commit off, as with JDBC.
+class PlainMysqlClaims : public PlainSql {
+protected:
+    PlainMysqlClaims() { pool_->run("SET autocommit = 0"); }
+
+    std::string stored(const std::string& key) {
+        return other_->run("SELECT COUNT(*) FROM " + table_ + " WHERE trace_id = '" + key + "'");
+    }
+
+    void insert_as_other(const std::string& key) {
+        other_->run("INSERT INTO " + table_ +
+                    " (trace_id, biz_type, status, version, owner, attempts, request_hash, "
+                    "lease_expire_time, expire_time, create_time, update_time) VALUES ('" +
+                    key + "', 'order', 0, 1, 'owner', 1, 'hash', 1, 1, 1, 1)");
+    }
+};
+
+TEST_P(PlainMysqlClaims, new_keys_take_four_statements_and_duplicates_two) {
+    const std::array begins{claim_of("a"), claim_of("b")};
+    std::vector<Result<BeginOutcome>> begun(2, BeginOutcome{});
+    int sent = 0;
+    pool_->before = [&](const std::string&) { return ++sent > 0; };
+    session_->begin(begins, begun, limit());
+    EXPECT_EQ(std::exchange(sent, 0), 4);
+    for (const auto& outcome : begun) EXPECT_EQ(outcome.value().kind, Begun::acquired);
+    EXPECT_EQ(stored("a") + stored("b"), "11");
+    EXPECT_TRUE(finish(result_of("b", begun[1]->version)).value().applied);
+    sent = 0;
+    BeginRequest repeat = claim_of("a");
+    repeat.owner.bytes.fill(2);
+    EXPECT_EQ(claim(*session_, repeat).value().kind, Begun::in_progress);
+    EXPECT_EQ(sent, 2);
+    EXPECT_EQ(other_->run("SELECT COUNT(*) FROM information_schema.innodb_trx"), "0");
+    EXPECT_EQ(pool_->run("SELECT @@autocommit, @@transaction_isolation, RELEASE_ALL_LOCKS()"), "0 REPEATABLE-READ 0");
+}
+
+TEST_P(PlainMysqlClaims, a_key_is_acquired_only_if_it_is_stored_wherever_the_session_changes) {
+    for (int position = 0; position < 4; ++position) {
+        const std::string key = "moved at " + std::to_string(position);
+        pool_->moves_before = [position, seen = 0](const std::string&) mutable { return seen++ == position; };
+        const auto outcome = claim(*session_, claim_of(key));
+        pool_->moves_before = nullptr;
+        EXPECT_EQ(stored(key), position == 2 ? "0" : "1") << key;
+        if (position < 2)
+            EXPECT_EQ(outcome.value().kind, Begun::acquired) << key;
+        else
+            EXPECT_TRUE(!outcome && outcome.error().kind() == ErrorKind::maybe_applied) << key;
+    }
+}
+
+TEST_P(PlainMysqlClaims, a_lost_reply_is_maybe_applied_from_the_insert_on) {
+    for (int position = 0; position < 4; ++position) {
+        const std::string key = "lost at " + std::to_string(position);
+        pool_->before = [position, seen = 0](const std::string&) mutable { return seen++ != position; };
+        const auto outcome = claim(*session_, claim_of(key));
+        pool_->before = nullptr;
+        ASSERT_FALSE(outcome) << key;
+        EXPECT_EQ(outcome.error().kind(), position < 2 ? ErrorKind::unavailable : ErrorKind::maybe_applied) << key;
+        EXPECT_EQ(stored(key), position < 2 ? "0" : "1") << key;
+    }
+    EXPECT_EQ(pool_->discarded, 4);
+}
+
+TEST_P(PlainMysqlClaims, a_rival_between_the_read_and_the_locks_wins) {
+    const auto native = native_store(GetParam(), table_)->open(limit()).value();
+    BeginRequest rival = claim_of("k");
+    rival.owner.bytes.fill(2);
+    before("SET @nebis_", [&] { EXPECT_EQ(claim(*native, rival).value().kind, Begun::acquired); });
+    EXPECT_EQ(claim(*session_, claim_of("k")).value().kind, Begun::in_progress);
+}
+
+TEST_P(PlainMysqlClaims, a_version_stays_above_that_of_a_record_that_came_and_went_after_the_read) {
+    const auto native = native_store(GetParam(), table_)->open(limit()).value();
+    std::uint64_t gone = 0;
+    before("SET @nebis_", [&] {
+        gone = claim(*native, claim_of("k")).value().version;
+        EXPECT_TRUE(native->purge("k", gone, limit()).value());
+    });
+    const std::uint64_t version = acquire("k");
+    EXPECT_GT(version, gone);
+}
+
+TEST_P(PlainMysqlClaims, an_uncommitted_claim_delays_no_key) {
+    other_->run("BEGIN");
+    insert_as_other("b");
+    const std::string lock_waits = "SHOW GLOBAL STATUS LIKE 'Innodb_row_lock_time'";
+    const std::string waited = other_->run(lock_waits);
+    const std::array begins{claim_of("a"), claim_of("b"), claim_of("c")};
+    std::vector<Result<BeginOutcome>> begun(3, BeginOutcome{});
+    session_->begin(begins, begun, limit());
+    EXPECT_EQ(begun[0].value().kind, Begun::acquired);
+    EXPECT_EQ(begun[1].value().kind, Begun::in_progress);
+    EXPECT_EQ(begun[2].value().kind, Begun::acquired);
+    EXPECT_EQ(other_->run(lock_waits), waited);
+    EXPECT_EQ(pool_->discarded, 0);
+    other_->run("ROLLBACK");
+}
+
+TEST_P(PlainMysqlClaims, an_uncommitted_success_is_not_replayed_if_the_pool_begins_to_read_such_rows) {
+    acquire("k");
+    pool_->run("SET transaction_isolation = 'READ-UNCOMMITTED'");
+    other_->run("BEGIN");
+    other_->run("UPDATE " + table_ + " SET status = 1");
+    BeginRequest repeat = claim_of("k");
+    repeat.owner.bytes.fill(2);
+    EXPECT_EQ(claim(*session_, repeat).value().kind, Begun::in_progress);
+    other_->run("ROLLBACK");
+}
+
+/// A time limit can also stop the statements that follow COMMIT in one of MariaDB's blocks.
+TEST_P(PlainInnodb, a_statement_timeout_has_its_own_code_and_leaves_a_commit_in_doubt) {
+    pool_->rewrite = [](const std::string& sql) {
+        return commits(sql) ? std::string("SIGNAL SQLSTATE '70100' SET MYSQL_ERRNO = 1969") : sql;
+    };
+    const auto outcome = claim(*session_, claim_of("k"));
+    ASSERT_EQ(code_of(outcome), "mysql-statement-timeout");
+    EXPECT_EQ(outcome.error().kind(), ErrorKind::maybe_applied);
+}
+
 /// Answers like an H2 whose list of sessions fails `races` times. It denies the next transaction, which ends the call.
 struct RacingH2 final : plain_sql::Connection {
     explicit RacingH2(int races) : races_(races) {}
@@ -433,6 +554,8 @@ std::string kind_name(const testing::TestParamInfo<std::string>& info) { return 
 INSTANTIATE_TEST_SUITE_P(On, PlainSql, kinds_except({}), kind_name);
 INSTANTIATE_TEST_SUITE_P(On, PlainMysqlFamily, kinds_except({"postgres"}), kind_name);
 INSTANTIATE_TEST_SUITE_P(On, PlainInnodb, kinds_except({"postgres", "tidb"}), kind_name);
+INSTANTIATE_TEST_SUITE_P(On, PlainMysqlClaims, kinds_except({"mariadb", "postgres", "tidb"}), kind_name);
+GTEST_ALLOW_UNINSTANTIATED_PARAMETERIZED_TEST(PlainMysqlClaims);
 GTEST_ALLOW_UNINSTANTIATED_PARAMETERIZED_TEST(PlainMysqlFamily);
 GTEST_ALLOW_UNINSTANTIATED_PARAMETERIZED_TEST(PlainInnodb);
 

@@ -118,7 +118,7 @@ private:
 
 std::vector<std::string> plain_sql_kinds() {
     if (const char* const kind = std::getenv("NEBIS_PLAIN_SQL_SERVER")) return {kind};
-    return {"mariadb", "postgres"};
+    return {"mariadb", "mysql", "postgres"};
 }
 
 Server& plain_sql_server(const std::string& kind) {
@@ -209,6 +209,7 @@ std::unique_ptr<TestConnection> TestPool::take() {
     }
     connection->run("SET NAMES latin1");
     connection->run("SET time_zone = '+09:00', sql_mode = 'ANSI,NO_BACKSLASH_ESCAPES', completion_type = 1");
+    if (kind_ == "mysql") return connection;  // the quick claims need its default isolation level
     connection->run(kind_ == "tidb" ? "SET tidb_txn_mode = 'optimistic', transaction_isolation = 'READ-COMMITTED'"
                                     : "SET SESSION TRANSACTION ISOLATION LEVEL READ UNCOMMITTED");
     return connection;

@@ -14,7 +14,10 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.AbstractDataSource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
-/** URLs and pools for the servers of tools/servers. "mysql" stands for Connector/J on the server "mariadb". */
+/**
+ * URLs and pools for the servers of tools/servers. "mysql" stands for Connector/J on the server "mariadb", and
+ * "mysql-server" for Connector/J on MySQL.
+ */
 final class Databases {
     static final String USER = "app";
     static final String PASSWORD = "app-secret";
@@ -46,7 +49,8 @@ final class Databases {
     }
 
     static String address(String server) {
-        String name = "NEBIS_TEST_" + server.replace("mysql", "mariadb").toUpperCase(Locale.ROOT);
+        String name = "NEBIS_TEST_" + (server.equals("mysql-server") ? "mysql" : server.replace("mysql", "mariadb"))
+                .toUpperCase(Locale.ROOT);
         return Objects.requireNonNull(System.getenv(name), "run this test with tools/servers: " + name);
     }
 

@@ -58,9 +58,18 @@ class FaultsTest {
     @ValueSource(strings = {"jdbc:mysql://%s/app?failOverReadOnly=false&queriesBeforeRetrySource=3",
         "jdbc:mariadb:sequential://%s/app"})
     void noCallFailsWhenTheFirstHostReturns(String url) throws Exception {
-        try (Relay first = new Relay(Databases.address("mariadb"));
+        failOverAndBack(url, "mariadb");
+    }
+
+    @Test
+    void noCallFailsWhenTheFirstMysqlHostReturns() throws Exception {
+        failOverAndBack("jdbc:mysql://%s/app?failOverReadOnly=false&queriesBeforeRetrySource=3", "mysql-server");
+    }
+
+    private static void failOverAndBack(String url, String server) throws Exception {
+        try (Relay first = new Relay(Databases.address(server));
                 Shop shop = Shop.start(Databases.hikari(
-                        url.formatted(first.address() + "," + Databases.address("mariadb")), 1),
+                        url.formatted(first.address() + "," + Databases.address(server)), 1),
                         "nebis.idempotent.limits.local-cache-bytes=0")) {
             for (int round = 0; round < 5; round++) {
                 first.set(Relay.State.DOWN);

@@ -5,10 +5,14 @@ import static io.nebis.bridge.Shop.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.nebis.spring.Idempotent;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -53,13 +57,26 @@ class TripsTest {
         }
     }
 
+    static class Counter {
+        private final Ledger ledger;
+
+        Counter(Ledger ledger) {
+            this.ledger = ledger;
+        }
+
+        @Idempotent(bizType = "count", effects = "database", keyExpression = "#p0", scope = "public")
+        public void count(String entry) {
+            ledger.unprotected(entry);
+        }
+    }
+
     private Ledger start(String server, String... properties) throws Exception {
         Databases.observer(Databases.url(server))
                 .execute("CREATE TABLE IF NOT EXISTS counted_entries (entry VARCHAR(20) PRIMARY KEY)");
         database = new Relay(Databases.address(server));
         redis = new Relay(REDIS);
-        context = new SpringApplicationBuilder(Shop.Starter.class, Ledger.class, RedisTest.Bundles.class,
-                RedisTest.Clients.class).bannerMode(Banner.Mode.OFF).registerShutdownHook(false)
+        context = new SpringApplicationBuilder(Shop.Starter.class, Ledger.class, Counter.class,
+                RedisTest.Bundles.class, RedisTest.Clients.class).bannerMode(Banner.Mode.OFF).registerShutdownHook(false)
                 .properties("spring.datasource.url=" + Databases.url(server, database.address()),
                         "spring.datasource.username=app", "spring.datasource.password=app-secret",
                         "spring.datasource.hikari.maximum-pool-size=4",
@@ -141,6 +158,47 @@ class TripsTest {
         if (!Databases.url(server).startsWith("jdbc:mysql")) {
             assertThat(List.of(fresh, duplicate)).containsExactly(own + 2, 1L);
         }
+    }
+
+    /** Returns the trips of the request that needs the fewest. */
+    private List<String> fewestTrips(Consumer<String> request) {
+        return Stream.generate(() -> {
+            List<String> sent = database.recordTrips();
+            request.accept(Shop.unique());
+            return List.copyOf(sent);
+        }).limit(REQUESTS).min(Comparator.comparingInt(List::size)).orElseThrow();
+    }
+
+    @Test
+    void onMysqlWithJdbcAFreshRequestAddsFiveTripsAndADuplicateTakesTwo() throws Exception {
+        Ledger ledger = start("mysql-server", "nebis.connections=application", "nebis.idempotent.defaults=0.7");
+        String known = Shop.unique();
+        ledger.book(known);
+        int own = fewestTrips(ledger::unprotected).size();
+        assertThat(fewestTrips(ledger::book)).hasSize(own + 5);
+        assertThat(fewestTrips(entry -> ledger.book(known))).hasSize(2);
+    }
+
+    @Test
+    void aMethodAboveATransactionAddsThreeTripsAndSkipsRedis() throws Exception {
+        Ledger ledger = start("postgres", "nebis.idempotent.defaults=0.7");
+        Counter counter = context.getBean(Counter.class);
+        int own = fewestTrips(ledger::unprotected).size();
+        assertThat(fewestTrips(counter::count)).hasSize(own + 3);
+        assertThat(cache.keys(name + "*")).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"defaults=0.6", "lock.skip-atomic=false", "lock.cache-only=true", "lock.driver=redis",
+        "fail-open=false", "profile=article"})
+    void aMethodAboveATransactionKeepsTheLockWhereItWasAskedFor(String setting) throws Exception {
+        start("postgres", "nebis.idempotent.defaults=0.7", "nebis.idempotent." + setting);
+        List<String> commands = redis.recordTrips();
+        await().untilAsserted(() -> {
+            context.getBean(Counter.class).count(Shop.unique());
+            assertThat(cachedKeys()).isNotEmpty();
+        });
+        assertThat(commands).anyMatch(one -> one.contains("EVAL")).noneMatch(one -> one.contains("MGET"));
     }
 
     @ParameterizedTest

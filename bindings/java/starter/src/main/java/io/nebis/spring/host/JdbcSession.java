@@ -4,6 +4,7 @@ package io.nebis.spring.host;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLFeatureNotSupportedException;
+import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -12,6 +13,7 @@ final class JdbcSession {
     private static final Logger LOG = LoggerFactory.getLogger(JdbcSession.class);
     private static final int CHECK_SECONDS = 2;
     private static final int UNSUPPORTED = -1;
+    private static final long TELL_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final Connection connection;
     private final String user;
@@ -19,6 +21,7 @@ final class JdbcSession {
     private final int networkTimeout;
     private final long openedAt = System.nanoTime();
     private volatile long usedAt = openedAt;
+    private volatile long toldAt = openedAt;
     private volatile boolean broken;
     private volatile boolean autoCommitsNow;
 
@@ -72,9 +75,16 @@ final class JdbcSession {
         }
     }
 
-    /** Tells the driver that it may change servers now. Nothing is left to commit. */
+    /**
+     * Tells the driver that it may change servers now. Nothing is left to commit, but Connector/J sends a COMMIT all
+     * the same, so a busy session tells it only once a second.
+     */
     void transactionEnded() {
-        attempt(connection::commit);
+        long now = System.nanoTime();
+        if (now - toldAt >= TELL_INTERVAL_NANOS) {
+            toldAt = now;
+            attempt(connection::commit);
+        }
     }
 
     /** Returns the connector's user from before the connection was opened. */
