@@ -76,7 +76,7 @@ constexpr ProblemType table[] = {
      "Retry later with the same key."},
     {"handler-failed", 500, "Application failed",
      "The application failed while executing the request. Unless its effect was rolled back, the outcome is unknown "
-     "and the key stays blocked.",
+     "and the key is held.",
      "Retry with the same key to get the current status. A new key could execute the request twice."},
     {"fenced-off", 503, "Taken over by another attempt",
      "This attempt took too long, and another attempt took over. The outcome of the other attempt applies.",
@@ -189,13 +189,9 @@ Response problem_response(const Problem& problem, const Presentation& presentati
 std::string problems_markdown() {
     std::string page =
         "# Problem types\n\nError responses that Nebis generates are `application/problem+json` (RFC 9457). Programs "
-        "should check `type`, which is\n`urn:nebis:problem:` followed by a word from the table. The prefix is "
+        "should check `type`, which is\n`urn:nebis:problem:` followed by one of the words below. The prefix is "
         "configurable, and the meaning of a word never changes.\n`title` and `detail` are for people. `instance` "
-        "identifies the request for support. No field contains a key, a token or data\nfrom a stored request.\n\n| "
-        "word | status | title |\n| --- | --- | --- |\n";
-    for (const auto& type : table)
-        page += "| [" + std::string(type.word) + "](#" + std::string(type.word) + ") | " + std::to_string(type.status) +
-                " | " + std::string(type.title) + " |\n";
+        "identifies the request for support. No field contains a key, a token or data\nfrom a stored request.\n";
     for (const auto& type : table)
         page += "\n## " + std::string(type.word) + "\n\n**" + std::to_string(type.status) + " " +
                 std::string(type.title) + ".** " + std::string(type.meaning) +

@@ -2,12 +2,13 @@
 #include "config/reference_page.hpp"
 
 #include "config/declared_keys.hpp"
-#include "config/key_names.hpp"
 #include "config/load.hpp"
 #include "telemetry/messages.hpp"
 #include "telemetry/metrics.hpp"
 
+#include <algorithm>
 #include <array>
+#include <set>
 
 namespace nebis::config {
 namespace {
@@ -19,9 +20,7 @@ struct Section {
 };
 
 constexpr std::array sections{
-    Section{"Every operation", "defaults",
-            "These keys apply to all operations when they are directly under `nebis: idempotent:`, and to one "
-            "operation when they are under `operations: <name>:`."},
+    Section{"Every operation", "defaults", ""},
     Section{"Identifying a request", "key-expression",
             "Set at most one key source in each section: `key-expression`, `key-from-header` or one of their "
             "alternatives."},
@@ -95,7 +94,7 @@ Leave the others at their defaults until an error or a guide names one. The gate
 | [`max-response-bytes`](#max-response-bytes) | replay large responses |
 | [`enforcement`](#enforcement) | try Nebis on live traffic without changing any response |
 
-A key that mentions `defaults: "0.3"` behaves the same with later values.
+What a description says about one value of `defaults`, such as `"0.3"`, also holds for the later values.
 
 ## Sources and syntax
 
@@ -158,8 +157,8 @@ and `%` in names and passwords. Another parameter is an error if it concerns TLS
 warns if other users can read the file. Passwords can come from a file (`password-file`) or, like every setting, from the environment:
 `NEBIS__IDEMPOTENT__DATASOURCES__PRIMARY__PASSWORD`, `NEBIS__IDEMPOTENT__LOCK__PASSWORD`.
 
-A key marked *operation* may also be set under `operations.<name>`. A key marked *fleet* must have the same value on all instances that share a
-store.
+A key marked *operation* applies to all operations when it is directly under `nebis: idempotent:`, and to one operation when it is under
+`operations.<name>`. A key marked *fleet* must have the same value on all instances that share a store.
 
 )";
 
@@ -179,43 +178,87 @@ std::string default_text(const Row& row, Settings& defaults) {
     return std::string(row.unset);
 }
 
-void row_text(std::string& out, const Row& row, Settings& defaults) {
+/// The keys of `locks.<name>` are those of `lock`, so only the first of them has an entry.
+bool is_described_under_lock(const Row& row) {
+    return row.path.starts_with("locks.<name>.") && row.path != "locks.<name>.driver";
+}
+
+void row_text(std::string& out, const Row& row, const Row* previous, Settings& defaults) {
     out += "### `" + std::string(row.path) + "`\n\n" + std::string(row.about) + "\n\n";
-    out += "- " + type_text(row) + "; default: " + default_text(row, defaults) + "\n";
+    out += "- " + type_text(row) + "; default: " + default_text(row, defaults);
     std::string marks;
     if (row.operation) marks += ", operation";
     if (row.fleet) marks += ", fleet";
-    if (!marks.empty()) out += "- *" + marks.substr(2) + "*\n";
-    if (!row.too_low.empty()) out += "- too low: " + std::string(row.too_low) + "\n";
-    if (!row.too_high.empty()) out += "- too high: " + std::string(row.too_high) + "\n";
-    out += "- `" + environment_name(row.path) + "`\n\n";
+    out += marks.empty() ? "\n" : "; *" + marks.substr(2) + "*\n";
+    // A key that only gives the previous one another unit has the same advice.
+    const bool repeats_advice = previous && previous->too_low == row.too_low && previous->too_high == row.too_high;
+    if (!repeats_advice) {
+        if (!row.too_low.empty()) out += "- too low: " + std::string(row.too_low) + "\n";
+        if (!row.too_high.empty()) out += "- too high: " + std::string(row.too_high) + "\n";
+    }
+    out += "\n";
 }
 
-void driver_keys(std::string& out, std::string_view section,
-                 const std::map<std::string, std::vector<DriverKey>, std::less<>>& drivers) {
+constexpr std::string_view table_head = "| key | type | default | description |\n| --- | --- | --- | --- |\n";
+
+/// Without a fixed default, that cell is empty, and the description says what applies.
+std::string table_row(const DriverKey& key) {
+    const auto type = key.kind == DriverKey::Kind::operation ? "section" : type_text(row_of(key));
+    const auto fallback = key.required ? "required " : key.fallback.empty() ? "" : "`" + key.fallback + "` ";
+    return "| `" + key.name + "` | " + type + " | " + fallback + "| " + key.about + " |\n";
+}
+
+/// A driver whose keys are on the page already.
+struct DescribedDriver {
+    std::string link;
+    std::set<std::string> rows;
+};
+
+/// With fewer keys in common, reading them again is easier than following a link.
+constexpr std::ptrdiff_t min_shared_keys = 5;
+
+/// Returns the driver that describes the most of `keys` in the same words, or null if none describes enough.
+const DescribedDriver* most_similar(const std::vector<DriverKey>& keys, const std::vector<DescribedDriver>& described) {
+    const auto shared = [&](const DescribedDriver& other) {
+        return std::ranges::count_if(keys, [&](const auto& key) { return other.rows.contains(table_row(key)); });
+    };
+    const auto best = std::ranges::max_element(described, {}, shared);
+    return best != described.end() && shared(*best) >= min_shared_keys ? &*best : nullptr;
+}
+
+/// The keys that a driver shares with a similar one are only named, with a link to that driver.
+void driver_keys(std::string& out, std::string_view kind, std::string_view section,
+                 const std::map<std::string, std::vector<DriverKey>, std::less<>>& drivers,
+                 std::vector<DescribedDriver>& described) {
     for (const auto& [driver, keys] : drivers) {
         if (keys.empty()) continue;
-        out += "### Keys of driver `" + driver + "` (under `" + std::string(section) + "`)\n\n";
-        out += "| key | type | default | description |\n| --- | --- | --- | --- |\n";
+        const auto name = "the " + driver + " " + std::string(kind);
+        auto anchor = "keys-of-" + name;
+        std::ranges::replace(anchor, ' ', '-');
+        DescribedDriver own{.link = "[" + name + "](#" + anchor + ")", .rows = {}};
+        const auto* const similar = most_similar(keys, described);
+        std::string shared_names;
+        out += "### Keys of " + name + "\n\n" + std::string(table_head);
         for (const auto& key : keys) {
             if (find_row(std::string(section) + "." + key.name)) continue;  // stands above already
-            const auto fallback = key.required           ? std::string("required")
-                                  : key.fallback.empty() ? std::string("none")
-                                                         : "`" + key.fallback + "`";
-            out += "| `" + key.name + "` | " + type_text(row_of(key)) + " | " + fallback + " | " + key.about + " |\n";
+            const auto row = table_row(key);
+            if (similar && similar->rows.contains(row)) {
+                shared_names += ", `" + key.name + "`";
+            } else {
+                out += row;
+                own.rows.insert(row);
+            }
         }
+        if (similar) out += "\nIt also has these keys of " + similar->link + ":" + shared_names.substr(1) + ".\n";
         out += "\n";
+        described.push_back(std::move(own));
     }
 }
 
 void adapter_keys(std::string& out, const Drivers& drivers) {
     for (const auto& [section, keys] : drivers.adapter_keys) {
-        out += "## Keys under `" + section + "`\n\n| key | type | default | description |\n| --- | --- | --- | --- |\n";
-        for (const auto& key : keys) {
-            const auto type = key.kind == DriverKey::Kind::operation ? "section" : type_text(row_of(key));
-            out += "| `" + key.name + "` | " + type + " | " +
-                   (key.fallback.empty() ? "none" : "`" + key.fallback + "`") + " | " + key.about + " |\n";
-        }
+        out += "## Keys under `" + section + "`\n\n" + std::string(table_head);
+        for (const auto& key : keys) out += table_row(key);
         out += "\n";
     }
 }
@@ -244,16 +287,21 @@ void messages(std::string& out) {
 std::string reference_page(const Drivers& drivers) {
     std::string out(introduction);
     Settings defaults = default_settings();
+    std::vector<DescribedDriver> described;
+    const Row* previous = nullptr;
     for (const auto& row : table()) {
+        if (is_described_under_lock(row)) continue;
         for (const auto& section : sections) {
             if (section.first != row.path) continue;
             out += "## " + std::string(section.title) + "\n\n";
             if (!section.about.empty()) out += std::string(section.about) + "\n\n";
         }
-        row_text(out, row, defaults);
+        row_text(out, row, previous, defaults);
+        previous = &row;
         if (row.path == "datasources.<name>.session-wait-millis")
-            driver_keys(out, "datasources.<name>", drivers.store_keys);
-        if (row.path == "lock.session-wait-millis") driver_keys(out, "lock", drivers.gate_keys);
+            driver_keys(out, "store", "datasources.<name>", drivers.store_keys, described);
+        if (row.path == "lock.session-wait-millis")
+            driver_keys(out, "lock service", "lock", drivers.gate_keys, described);
     }
     adapter_keys(out, drivers);
     profiles(out);

@@ -64,7 +64,8 @@ std::vector<DriverKey> server_keys() {
         driver_key("tls", Kind::flag, "false", "Use TLS. The server's certificate and host name are always verified."),
         driver_key("tls-ca-file", Kind::text, "",
                    "PEM file with the trusted CA certificates. If not set, the system's are used."),
-        driver_key("tls-cert-file", Kind::text, "", "PEM file with the client certificate, if Redis requires one."),
+        driver_key("tls-cert-file", Kind::text, "",
+                   "PEM file with the client certificate, if the server requires one."),
         driver_key("tls-key-file", Kind::text, "", "PEM file with the private key of the client certificate."),
         driver_key(
             "tls-server-name", Kind::text, "",

@@ -409,9 +409,9 @@ void SourceMerger::read_environment(const std::map<std::string, std::string>& en
             for (const Row* row : rows_below(root_)) names.push_back(environment_name(row->path));
             const std::vector<std::string_view> views(names.begin(), names.end());
             const auto near = nearest(variable, views);
-            blame(
-                at, "no setting has this name",
-                near ? "did you mean " + std::string(*near) + "?" : "docs/reference/configuration.md lists every name");
+            blame(at, "no setting has this name",
+                  near ? "did you mean " + std::string(*near) + "?"
+                       : "docs/reference/configuration.md lists every key, and says how to write it as a variable");
         } else if (slot) {
             text(slot->row, std::move(path), value, at, Source::environment);
         }

@@ -272,7 +272,7 @@ std::vector<Row> operation_rows() {
          .about = "The maximum duration of an attempt, including renewals. If it is not set, the gateway allows one "
                   "hour, and a C++ consumer 30 minutes.",
          .too_low = "slow but healthy handlers lose their lease",
-         .too_high = "a handler that hangs blocks its key that long"},
+         .too_high = "a handler that hangs keeps its key in progress that long"},
 
         // ---- retention
         {.path = "record-expire-hours",
@@ -313,10 +313,10 @@ std::vector<Row> operation_rows() {
          .max = year_hours,
          .alternative = "unknown-retention",
          .unset = "until settled",
-         .about = "How long a record with an unknown outcome blocks its key after its retention has ended. After that, "
+         .about = "How long a record with an unknown outcome holds its key after its retention has ended. After that, "
                   "the request may run again although its effect may already have happened (at-least-once).",
          .too_low = "a request whose effect happened runs a second time",
-         .too_high = "keys with an unknown outcome stay blocked until they are settled"},
+         .too_high = "keys with an unknown outcome stay held until they are settled"},
         {.path = "unknown-retention-millis",
          .field = [](T& t) -> Field { return &t.operation.unknown_retention; },
          .kind = Kind::millis,
@@ -326,7 +326,7 @@ std::vector<Row> operation_rows() {
          .unset = "until settled",
          .about = "The retention of unknown outcomes in milliseconds.",
          .too_low = "a request whose effect happened runs a second time",
-         .too_high = "keys with an unknown outcome stay blocked until they are settled"},
+         .too_high = "keys with an unknown outcome stay held until they are settled"},
 
         // ---- what duplicates get
         {.path = "duplicate-handler",
