@@ -37,8 +37,8 @@ def payment(number):
     return order_request(str(uuid.uuid5(uuid.NAMESPACE_OID, str(number))), body, target="/pay")
 
 
-def runbook(page="troubleshoot.md"):
-    """The text of the runbook for a crash."""
+def runbook(page="records.md"):
+    """The text of the procedure that settles a crash from a file."""
     sections = re.split(r"^## ", (ROOT / "docs/operate" / page).read_text(), flags=re.MULTILINE)
     [section] = [text for text in sections if "--booking-delay" in text]
     return section

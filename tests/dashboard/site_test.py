@@ -30,7 +30,7 @@ class Site(PageTest):
         self.assertLessEqual(self.browser.script("return document.documentElement.scrollWidth"), 400)
 
     def test_a_runbook_keeps_its_numbers(self):
-        self.show("docs/operate/troubleshoot.html")
+        self.show("docs/operate/records.html")
         self.find("ol > li:nth-child(5)", "Decide each doubtful record")
 
     def test_the_reference_names_the_header(self):

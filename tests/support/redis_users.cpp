@@ -54,15 +54,15 @@ redis::Credentials redis_sentinel_user() {
 }
 
 std::vector<std::vector<std::string>> documented_redis_users(const std::vector<std::string>& options, bool sentinel) {
-    const std::string locks = "docs/guide/locks.md";
+    const std::string page = "docs/reference/drivers.md";
     if (sentinel) {
         if (is_redis_6_0()) return {};
-        return {user_with(redis_sentinel_user(), locks, "user nebis-sentinel ")};
+        return {user_with(redis_sentinel_user(), page, "user nebis-sentinel ")};
     }
-    std::vector users{user_with(redis_store_user(), "docs/guide/stores.md", "user nebis-store "),
-                      user_with(redis_lock_user(), locks, "user nebis-lock ")};
+    std::vector users{user_with(redis_store_user(), page, "user nebis-store "),
+                      user_with(redis_lock_user(), page, "user nebis-lock ")};
     if (std::ranges::find(options, "--cluster-enabled") != options.end())
-        for (auto& user : users) add_rights(user, locks, "+cluster");
+        for (auto& user : users) add_rights(user, page, "+cluster");
     return users;
 }
 

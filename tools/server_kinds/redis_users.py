@@ -21,12 +21,12 @@ def has_channel_rights(program: str) -> bool:
 
 def documented_users(program: str, cluster: bool = False) -> list[list[str]]:
     """The arguments of one `user` directive for each user."""
-    stores, locks, older = "docs/guide/stores.md", "docs/guide/locks.md", "docs/operate/upgrade-older.md"
-    users = [["nebis-store", "on", ">store-secret", *documented_rights(stores, "user nebis-store ")],
-             ["nebis-lock", "on", ">lock-secret", *documented_rights(locks, "user nebis-lock ")],
+    drivers, older = "docs/reference/drivers.md", "docs/operate/upgrade-older.md"
+    users = [["nebis-store", "on", ">store-secret", *documented_rights(drivers, "user nebis-store ")],
+             ["nebis-lock", "on", ">lock-secret", *documented_rights(drivers, "user nebis-lock ")],
              ["nebis-v1", "on", ">v1-secret", *documented_rights(older, "user nebis-v1 ")]]
     if cluster:
-        users = [user + documented_rights(locks, "+cluster") for user in users]
+        users = [user + documented_rights(drivers, "+cluster") for user in users]
     if has_channel_rights(program):
         return users
     return [[word for word in user if word[0] != "&" and word != "resetchannels"] for user in users]

@@ -92,8 +92,6 @@ nav:
       - docs/operate/personal-data.md
       - docs/operate/sealing.md
       - docs/operate/changes.md
-      - docs/operate/migrate.md
-      - docs/operate/shards.md
       - docs/operate/upgrade.md
   - Reference:
       - docs/reference/configuration.md
@@ -140,6 +138,7 @@ nav:
       - Operate:
           - docs/reference/installation.md
           - docs/reference/schema.md
+          - docs/operate/shards.md
           - docs/reference/stored-data.md
           - docs/reference/operator-commands.md
           - docs/reference/settlement-files.md

@@ -146,7 +146,7 @@ private:
 
     static Error lacks_right(std::string detail) {
         return Error(ErrorKind::misconfigured, "the Redis user lacks a required permission", std::move(detail),
-                     "grant the ACL rules in docs/guide/stores.md")
+                     "grant the ACL rules in docs/reference/drivers.md#redis-privileges")
             .with_code("redis-rights");
     }
 
