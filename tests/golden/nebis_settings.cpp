@@ -92,8 +92,9 @@ int main(int argc, char** argv) {
     using Version = nebis::DefaultsVersion;
     const std::map<std::string, std::string> pages{
         {"operate/upgrade.md", with_default_changes(text_of(docs / "operate/upgrade.md"), {Version::v0_7})},
-        {"operate/upgrade-older.md", with_default_changes(text_of(docs / "operate/upgrade-older.md"),
-                                                          {Version::v0_6, Version::v0_5, Version::v0_4, Version::v0_3})},
+        {"operate/upgrade-older.md",
+         with_default_changes(text_of(docs / "operate/upgrade-older.md"),
+                              {Version::v0_6, Version::v0_5, Version::v0_4, Version::v0_3})},
         {"reference/configuration.md", nebis::config::reference_page(drivers)},
         {"nebis.schema.json", nebis::config::json_schema(drivers)},
         {"reference/metrics.md", nebis::config::metrics_page()},
