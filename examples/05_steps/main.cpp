@@ -61,19 +61,27 @@ void check_out_blocking(const nebis::Engine& engine) {
     const auto refund = engine.step(policy, {.operation = "refund", .undoes = {"bankA", "bankB"}}, &refund_payment);
     const auto release = engine.step(policy, {.operation = "release", .undoes = {"reserve"}}, &release_stock);
 
+    const auto pay = [=](nebis::Execution& request, long order, long amount) {
+        try {
+            return bank_a(request, order, amount);
+        } catch (const nebis::NotExecuted&) {
+            return bank_b(request, order, amount);
+        }
+    };
     const auto checkout = engine.idempotent(policy, nebis::args("order"), [=](long order, nebis::Execution& request) {
         const long amount = price(request, order);
         reserve(request, order);
         std::string payment;
         try {
-            try {
-                payment = bank_a(request, order, amount);
-            } catch (const nebis::NotExecuted&) {
-                payment = bank_b(request, order, amount);
-            }
+            payment = pay(request, order, amount);
+        } catch (const nebis::Rejected&) {
+            release(request, order);
+            throw;
+        }
+        try {
             ship(request, order);
-        } catch (const std::exception&) {  // a declined card, or no shipper
-            if (!payment.empty()) refund(request, payment);
+        } catch (const nebis::NotExecuted&) {
+            refund(request, payment);
             release(request, order);
             throw;
         }

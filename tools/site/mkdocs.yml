@@ -71,7 +71,6 @@ nav:
       - docs/guide/functions.md
       - docs/guide/transactions.md
       - docs/guide/http.md
-      - docs/guide/consumers.md
       - docs/guide/grpc.md
       - docs/guide/testing.md
   - Topics:

@@ -2,6 +2,7 @@
 package io.nebis.example.guide;
 
 import io.nebis.spring.Idempotent;
+import io.nebis.spring.Idempotent.Effects;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.kafka.annotation.KafkaListener;
 import org.springframework.transaction.annotation.Transactional;
@@ -17,7 +18,7 @@ class Listeners {
     // [kafka]
     @KafkaListener(topics = "orders", groupId = "points")
     @Transactional
-    @Idempotent(bizType = "addPoints", effects = "database")
+    @Idempotent(bizType = "addPoints", effects = Effects.DATABASE)
     public void addPoints(String order) {
         points.add(order);
     }

@@ -6,6 +6,7 @@ import io.nebis.example.guide.Shop.Order;
 import io.nebis.example.guide.Shop.Orders;
 import io.nebis.example.guide.Shop.Receipt;
 import io.nebis.spring.Idempotent;
+import io.nebis.spring.Idempotent.Effects;
 import io.nebis.spring.IdempotentContext;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.transaction.annotation.Transactional;
@@ -76,7 +77,7 @@ class Transactions {
 
     // [seata]
     @PostMapping("/checkout")
-    @Idempotent(bizType = "checkout", effects = "database", keyExpression = "#cart.id",
+    @Idempotent(bizType = "checkout", effects = Effects.DATABASE, keyExpression = "#cart.id",
             outcomeResolver = "checkoutResolver")
     public Receipt checkout(@RequestBody Cart cart) {
         return service.checkout(cart);  // @GlobalTransactional

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.nebis.spring.Idempotent;
+import io.nebis.spring.Idempotent.Effects;
+import io.nebis.spring.Idempotent.Scope;
 import io.nebis.spring.test.AutoConfigureCrashTest;
 import io.nebis.spring.test.CrashReport;
 import io.nebis.spring.test.CrashTest;
@@ -49,7 +51,7 @@ class OtherEntryPointsTest {
 
         @Override
         @Transactional
-        @Idempotent(bizType = "like", effects = "database", keyFromHeader = "eventId", scope = "public")
+        @Idempotent(bizType = "like", effects = Effects.DATABASE, keyFromHeader = "eventId", scope = Scope.PUBLIC)
         public void accept(Message<String> like) {
             ledger.add("likes", like.getPayload());
         }
@@ -58,26 +60,26 @@ class OtherEntryPointsTest {
 
     static class WithoutKey implements Consumer<Message<String>> {
         @Override
-        @Idempotent(bizType = "withoutKey", effects = "database")
+        @Idempotent(bizType = "withoutKey", effects = Effects.DATABASE)
         public void accept(Message<String> like) { }
     }
 
     static class ByGeneratedId implements Consumer<Message<String>> {
         @Override
-        @Idempotent(bizType = "byId", effects = "database", keyExpression = "#like.headers.id")
+        @Idempotent(bizType = "byId", effects = Effects.DATABASE, keyExpression = "#like.headers.id")
         public void accept(Message<String> like) { }
     }
 
     static class OnBeanMethod {
         @Bean
-        @Idempotent(effects = "database")
+        @Idempotent(effects = Effects.DATABASE)
         Consumer<String> likes(Ledger ledger) {
             return item -> ledger.add("likes", item);
         }
     }
 
     static class Generated implements ServerService<Object> {
-        @Idempotent(bizType = "greet", effects = "database", keyExpression = "#name")
+        @Idempotent(bizType = "greet", effects = Effects.DATABASE, keyExpression = "#name")
         public void greet(String name) { }
 
         @Override
@@ -94,7 +96,7 @@ class OtherEntryPointsTest {
     static class OnAction {
         @TwoPhaseBusinessAction(name = "action", rollbackMethod = "cancel")
         public void prepare() { }
-        @Idempotent(bizType = "cancel", effects = "database", keyExpression = "#context.xid")
+        @Idempotent(bizType = "cancel", effects = Effects.DATABASE, keyExpression = "#context.xid")
         public void cancel(BusinessActionContext context) { }
     }
 
@@ -102,7 +104,7 @@ class OtherEntryPointsTest {
         @Autowired Ledger ledger;
 
         @Transactional
-        @Idempotent(bizType = "elsewhere", effects = "database", keyExpression = "#orderId", scope = "public")
+        @Idempotent(bizType = "elsewhere", effects = Effects.DATABASE, keyExpression = "#orderId", scope = Scope.PUBLIC)
         public String add(String orderId) {
             return ledger.add("elsewhere", orderId);
         }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.example.steps;
 
+import io.nebis.spring.Idempotent.Effects;
 import io.nebis.spring.IdempotentStep;
 import org.springframework.stereotype.Service;
 
@@ -14,21 +15,21 @@ public class Bank {
     }
 
     // [charge]
-    @IdempotentStep(value = "charge", effects = "external", outcomeResolver = "partners",
+    @IdempotentStep(value = "charge", effects = Effects.EXTERNAL, outcomeResolver = "partners",
             finalExceptions = CardDeclined.class)
     public String charge(Cart cart) {
         return partners.send("charge", cart);
     }
     // [/charge]
 
-    @IdempotentStep(value = "second-bank", effects = "external", outcomeResolver = "partners",
+    @IdempotentStep(value = "second-bank", effects = Effects.EXTERNAL, outcomeResolver = "partners",
             finalExceptions = CardDeclined.class)
     public String chargeAtSecondBank(Cart cart) {
         return partners.send("second-bank", cart);
     }
 
     // [refund]
-    @IdempotentStep(value = "refund", effects = "external", outcomeResolver = "partners",
+    @IdempotentStep(value = "refund", effects = Effects.EXTERNAL, outcomeResolver = "partners",
             undoes = {"charge", "second-bank"})
     public void refund(Cart cart) {
         partners.send("refund", cart);

@@ -49,11 +49,8 @@ public class CheckoutController {
         try {
             return new Receipt(reservation, payment, shipper.ship(cart));
         } catch (NotExecutedException notShipped) {
-            try {
-                bank.refund(cart);
-            } finally {
-                ledger.release(cart);
-            }
+            bank.refund(cart);
+            ledger.release(cart);
             throw notShipped;
         }
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.example.steps;
 
+import io.nebis.spring.Idempotent.Effects;
 import io.nebis.spring.IdempotentStep;
 import java.util.UUID;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -20,20 +21,20 @@ public class Ledger {
 
     // [credit]
     @Transactional
-    @IdempotentStep(value = "credit", effects = "database")
+    @IdempotentStep(value = "credit", effects = Effects.DATABASE)
     public String credit(Cart cart) {
         return write("credit", cart);
     }
     // [/credit]
 
     @Transactional
-    @IdempotentStep(value = "reserve", effects = "database")
+    @IdempotentStep(value = "reserve", effects = Effects.DATABASE)
     public String reserve(Cart cart) {
         return write("reserve", cart);
     }
 
     @Transactional
-    @IdempotentStep(value = "release", effects = "database", undoes = "reserve")
+    @IdempotentStep(value = "release", effects = Effects.DATABASE, undoes = "reserve")
     public void release(Cart cart) {
         write("release", cart);
     }

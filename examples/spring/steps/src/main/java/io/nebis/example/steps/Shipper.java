@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.example.steps;
 
+import io.nebis.spring.Idempotent.Effects;
 import io.nebis.spring.IdempotentStep;
 import org.springframework.stereotype.Service;
 
@@ -13,7 +14,7 @@ public class Shipper {
         this.partners = partners;
     }
 
-    @IdempotentStep(value = "ship", effects = "external", outcomeResolver = "partners")
+    @IdempotentStep(value = "ship", effects = Effects.EXTERNAL, outcomeResolver = "partners")
     public String ship(Cart cart) {
         return partners.send("ship", cart);
     }
