@@ -49,7 +49,7 @@ run:  ## Start a demo shop behind the gateway, with the dashboard (ONCE=1: exit 
 	$(call BUILD_RUN,OFF) --target nebis-gateway-show
 	build/$(QUICK)-run/bin/nebis-gateway-show --folder build $(if $(ONCE),--once) $(ARGS)
 
-example:  ## Build and run the README's C++ example
+example:  ## Build and run the C++ tutorial's first program
 	@tools/deps run
 	$(call BUILD_RUN,OFF) --target charge
 	rm -rf build/example && mkdir build/example

@@ -31,7 +31,6 @@ static void pay(nebis_operation* operation, const char* order, const char* body)
 }
 // [/call]
 
-// [loop]
 static void pay_twice_without_blocking(nebis_operation* operation) {
     nebis_queue* queue;
     check(nebis_create_queue(&queue));
@@ -56,7 +55,6 @@ static void pay_twice_without_blocking(nebis_operation* operation) {
     }
     nebis_free_queue(queue);
 }
-// [/loop]
 
 int main(void) {
     // [open]

@@ -38,7 +38,6 @@ private:
 // [/service]
 
 // For a server with mutual TLS.
-// [options]
 grpc::Status authenticate(const grpc::ServerContextBase& context, nebis::rpc::Caller& caller) {
     const auto names = context.auth_context()->GetPeerIdentity();
     if (names.empty()) return {grpc::StatusCode::UNAUTHENTICATED, "no client certificate"};
@@ -52,7 +51,6 @@ nebis::Certainty certainty(const grpc::Status& status) {
 }
 
 const nebis::rpc::Options with_certificates{.authenticate = authenticate, .certainty = certainty};
-// [/options]
 
 }  // namespace
 

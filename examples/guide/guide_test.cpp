@@ -87,14 +87,12 @@ TEST_F(Guide, wraps_a_function_in_every_call_shape) {
 
     nebis::Executor& executor = nebis::inline_executor();
     std::promise<long> number;
-    // [shapes]
     const nebis::Called<Receipt> called = pay.call({7, 5});  // no value; answer.outcome is Outcome::mismatch
 
     pay.async(executor, [&](nebis::Called<Receipt> done) { number.set_value(done.value ? done.value->number : 0); },
               {8, 150});
 
     const auto results = pay.batch({{Payment{9, 100}}, {Payment{9, 100}}, {Payment{10, 200}}});  // runs twice
-    // [/shapes]
     EXPECT_FALSE(called.value);
     EXPECT_EQ(called.answer.outcome, nebis::Outcome::mismatch);
     EXPECT_GT(number.get_future().get(), 1);
@@ -114,11 +112,9 @@ TEST_F(Guide, stores_a_type_through_its_codec) {
 
 // ---- functions.md, failures
 
-// [refusal-type]
 struct NoFunds : nebis::Rejected {
     explicit NoFunds(const std::string& why) : Rejected(why, 402) {}
 };
-// [/refusal-type]
 
 TEST_F(Guide, replays_a_refusal_with_its_type) {
     int runs = 0;
@@ -126,9 +122,7 @@ TEST_F(Guide, replays_a_refusal_with_its_type) {
         ++runs;
         throw NoFunds("the balance is too low");
     });
-    // [register-refusal]
     nebis::register_refusal<NoFunds>();  // once, at start-up
-    // [/register-refusal]
     EXPECT_THROW(pay(7), NoFunds);
     EXPECT_THROW(pay(7), NoFunds);
     EXPECT_EQ(runs, 1);
@@ -420,7 +414,6 @@ struct SequenceNumber : nebis::KeyGenerator {
 };
 // [/generator]
 
-// [lock]
 class MapLock : public nebis::Lock {
 public:
     std::string_view name() const noexcept override { return "map"; }
@@ -460,7 +453,6 @@ private:
     std::mutex mutex_;
     std::map<std::string, Holder, std::less<>> locks_;
 };
-// [/lock]
 
 // [conformance]
 const bool registered =

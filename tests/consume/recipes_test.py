@@ -36,7 +36,7 @@ class Recipe(unittest.TestCase):
         self.environment = os.environ | {"CMAKE_BUILD_PARALLEL_LEVEL": str(os.cpu_count()),
                                          "CMAKE_PREFIX_PATH": str(ROOT / "build/deps/usr")}
         self.project = blocks("docs/tutorial.md", "cmake")[0]
-        self.write("charge.cpp", blocks("README.md", "cpp")[0])
+        self.write("charge.cpp", blocks("docs/tutorial.md", "cpp")[0])
         self.write("nebis.yaml", blocks("docs/tutorial.md", "yaml")[0])
 
     def write(self, name, text):
