@@ -34,7 +34,6 @@ void serve() {
     nebis::http::Server web(engine, {.listen = "127.0.0.1:0"});
     std::string stock_url;
 
-    // [branch]
     auto reserve = [](const nebis::Request& request, sqlite3* tx) {
         const char* sql = "UPDATE stock SET free = free - (?1->>'n'), held = held + (?1->>'n') WHERE free >= ?1->>'n'";
         if (update(tx, sql, request) == 0) throw nebis::Rejected("out of stock");
@@ -45,6 +44,7 @@ void serve() {
     auto release = [](const nebis::Request& request, sqlite3* tx) {
         update(tx, "UPDATE stock SET free = free + (?1->>'n'), held = held - (?1->>'n')", request);
     };
+    // [branch]
     const auto stock = nebis::Branch::open(engine, {.policy = {.operation = "stock"},
                                                     .on_try = nebis::sqlite::atomic(db, reserve),
                                                     .on_confirm = nebis::sqlite::atomic(db, ship),

@@ -292,12 +292,10 @@ TEST_F(Guide, settles_an_unknown_outcome) {
                                  [&](long order) { return bank.transfer(std::to_string(order)); });
     EXPECT_THROW(pay(7), nebis::OutcomeUnknown);
     EXPECT_THROW(pay(7), nebis::OutcomeUnknown);
-    // [settle]
     const nebis::Request request = pay.request(7);  // the arguments of the original call
     const nebis::Record record = engine.inspect(pay.operation(), request).value().value();
     const nebis::Resolution paid{nebis::Resolution::Kind::happened, {200, {}, "receipt 1"}};
     const bool settled = engine.settle(pay.operation(), request, paid, "bank statement", record.version).value();
-    // [/settle]
     EXPECT_TRUE(settled);
     EXPECT_EQ(pay(7), "receipt 1");
     EXPECT_EQ(bank.transfers, 1);
@@ -454,12 +452,10 @@ private:
     std::map<std::string, Holder, std::less<>> locks_;
 };
 
-// [conformance]
 const bool registered =
     nebis::conformance::register_gate("map", {.make = [] { return nebis::compose(std::make_shared<MapLock>()); },
                                               .keeps_results = false,        // no ResultCache
                                               .takes_from_holder = false});  // as for every composed gate
-// [/conformance]
 
 TEST_F(Guide, finds_extensions_by_name) {
     // [register]
@@ -522,12 +518,12 @@ TEST_F(PayTest, nothing_is_charged_while_the_store_is_unavailable) {
     EXPECT_THROW(pay(7), nebis::IdempotentException);
     EXPECT_EQ(charges, 0);
 }
+// [/faults]
 
 TEST_F(PayTest, a_lost_reply_from_the_store_charges_once) {
     faults->add({.call = nebis::fakes::StoreCall::finish, .kind = nebis::fakes::StoreFault::Kind::lose_reply});
     EXPECT_EQ(pay(7), 1);
     EXPECT_EQ(pay(7), 1);
 }
-// [/faults]
 
 }  // namespace

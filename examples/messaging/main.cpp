@@ -45,14 +45,12 @@ nebis::messaging::Consumer on_rocketmq(const nebis::Engine& engine) {
 }
 
 void review(const nebis::messaging::Consumer& consumer) {
-    // [parked]
     const auto show = [](const nebis::messaging::Message& message) {
         std::cout << message.header("nebis-reason") << ": " << message.body << '\n';
     };
     consumer.list_parked(show).value();
     const auto report = consumer.resend_parked().value();
     std::cout << report.finished << " finished, " << report.kept << " still parked\n";
-    // [/parked]
 }
 
 }  // namespace

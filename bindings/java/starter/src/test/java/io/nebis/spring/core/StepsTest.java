@@ -145,11 +145,9 @@ class StepsTest {
     @ParameterizedTest
     @EnumSource
     void aRetryContinuesWhereTheRequestStopped(StepFault fault) {
-        // [test]
         records.failStep("checkout.charge", fault);
         assertThatThrownBy(() -> shop.checkout("order-1")).hasMessageContaining("a test has interrupted");
         assertThat(shop.checkout("order-1")).isEqualTo("receipt 5");
-        // [/test]
         assertThat(shop.checkout("order-1")).isEqualTo("receipt 5");
         assertThat(EFFECTS).containsExactly("reserve tea", "reserve cake", "charge", "points");
     }
