@@ -40,6 +40,11 @@ PATIENCE = 180
 CHECKED_BEFORE_USE = {"BeanFactoryAnnotationUtils.getQualifierValue", "HandlerMethod.createWithValidateFlags",
                       "JedisClientConfigBuilderCustomizer", "JedisClientConfiguration.getCustomizer",
                       "LettuceClientConfiguration.getVerifyMode"}
+DEMO_APPLICATION = """package com.example.demo;
+
+@org.springframework.boot.autoconfigure.SpringBootApplication
+public class DemoApplication {}
+"""
 HTTP = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
@@ -61,6 +66,10 @@ def ask(url, item=None):
         response = error
     with response:
         return response.status, response.headers, json.load(response)
+
+
+def blocks(page, language):
+    return re.findall(rf"(?s)```{language}\n(.*?)```", page)
 
 
 class Installed(unittest.TestCase):
@@ -176,19 +185,47 @@ class Installed(unittest.TestCase):
                 self.assertIn("'createOrder' commits its record after", (self.folder / "log").read_text())
         self.assertEqual(subprocess.check_output([*psql, "SELECT item FROM orders_0"], text=True), "book\n")
 
-    def test_the_tutorial_and_its_test_work_as_written_and_a_kill_does_not_pay_twice(self):
-        pages = ["spring-tutorial", "guide/spring-testing"]
-        english, chinese = ("".join((ROOT / f"docs/{page}{suffix}").read_text() for page in pages)
-                            for suffix in (".md", ".zh.md"))
-        self.assertEqual(*(re.findall(r"(?s)```.*?```", text) for text in (english, chinese)))
-        for name, content in re.findall(r"(?s)<!-- file: (\S+) -->\n```\w+\n(.*?)```", english):
-            (self.folder / name).parent.mkdir(parents=True, exist_ok=True)
-            (self.folder / name).write_text(content)
-        self.package(self.folder / "pom.xml")
-        self.assertIn("Tests run: 2, Failures: 0", next(self.folder.glob("target/surefire-reports/*.txt")).read_text())
+    def paste(self, name):
+        """Writes the files that the page shows, and returns it. Its Chinese twin must show the same code and output."""
+        english, chinese = ((ROOT / f"{name}{suffix}").read_text() for suffix in (".md", ".zh.md"))
+        for language in "xml", "properties", "sql", "java", "console", "text":
+            self.assertEqual(blocks(english, language), blocks(chinese, language))
+        for file, content in re.findall(r"(?s)<!-- file: (\S+) -->\n```\w+\n(.*?)```", english):
+            (self.folder / file).parent.mkdir(parents=True, exist_ok=True)
+            (self.folder / file).write_text(content)
+        return english
 
-        steps = re.findall(r"(?m)^\$ (.*)\n((?:[^$`].*\n)*)", english)
-        retry = next(step for step in steps if "Idempotency-Replayed" in step[0])
+    def maven(self, goal, exit_code=0):
+        result = subprocess.run([ROOT / "tools/maven", "-f", self.folder / "pom.xml", goal,
+                                 f"-Dmaven.repo.local={self.work / 'repository'}"],
+                                capture_output=True, text=True, check=False)
+        self.assertEqual(result.returncode, exit_code, result.stdout + result.stderr)
+        return result.stdout
+
+    def test_the_readme_finds_its_double_payment_and_its_fix_works(self):
+        readme = self.paste("README")
+        # Without Nebis, the tutorial's POM is that of an ordinary project with web, JDBC, H2 and tests.
+        pom, = blocks((ROOT / "docs/spring-tutorial.md").read_text(), "xml")
+        ordinary = re.sub(r".*io\.nebis.*\n", "", pom)
+        dependencies, = blocks(readme, "xml")
+        (self.folder / "pom.xml").write_text(ordinary.replace("<dependencies>\n", "<dependencies>\n" + dependencies))
+        sources = self.folder / "src/main/java/com/example/demo"
+        (sources / "DemoApplication.java").write_text(DEMO_APPLICATION)
+
+        report, = blocks(readme, "text")
+        self.assertIn(report, self.maven("test", exit_code=1))
+
+        wrong, right = re.search(r"Change `(\S+)` to `(\S+)`", readme).groups()
+        payments = sources / "Payments.java"
+        payments.write_text(payments.read_text().replace(wrong, right))
+        self.assertRegex(self.maven("test"), r"(?s)Crash test passed.*outcome-unknown +charges=1")
+
+    def test_the_tutorial_and_its_test_work_as_written_and_a_kill_does_not_pay_twice(self):
+        tutorial = self.paste("docs/spring-tutorial")
+        self.assertIn("Crash test passed", self.maven("package"))
+
+        steps = re.findall(r"(?m)^\$ (.*)\n((?:[^$`].*\n)*)", tutorial)
+        retry = next(step for step in steps if step[1] == "balance 700\n")
         wallet = [*JAVA, f"-Djava.io.tmpdir={self.folder}", "-jar", "target/wallet-1.jar", "--server.port=0"]
         with self.started(wallet) as (_, url):
             self.follow(steps, url)
@@ -197,7 +234,7 @@ class Installed(unittest.TestCase):
         bank = self.folder / "bank.txt"
         bank.unlink()
         os.mkfifo(bank)
-        payout = "curl -s localhost:8080/payout -d cents=200 -H 'Idempotency-Key: killed'"
+        payout = "curl -s localhost:8080/payouts -d cents=200 -H 'Idempotency-Key: killed'"
         with self.started(wallet) as (process, url):
             self.follow([retry], url)
             transfer = self.shell(f"{payout} >/dev/null 2>&1 & exec cat bank.txt", url)
@@ -208,19 +245,6 @@ class Installed(unittest.TestCase):
             wait_for(lambda: "problem:outcome-unknown" in self.shell(payout, url), lambda: self.shell(payout, url))
             self.assertFalse(bank.exists(), "the bank got a second transfer")
             self.follow([retry], url)
-        self.follow_crash_test(english)
-
-    def follow_crash_test(self, page):
-        for name, content in re.findall(r"(?s)<!-- crash test file: (\S+) -->\n```\w+\n(.*?)```", page):
-            (self.folder / name).write_text(content)
-        method = self.folder / "src/main/java/example/Donations.java"
-        for code, report in zip((1, 0), re.findall(r"(?s)```text\n(.*?)```", page), strict=True):
-            result = subprocess.run([ROOT / "tools/maven", "-f", self.folder / "pom.xml", "test",
-                                     f"-Dmaven.repo.local={self.work / 'repository'}"],
-                                    capture_output=True, text=True, check=False)
-            self.assertEqual(result.returncode, code, result.stdout)
-            self.assertIn(report, result.stdout)
-            method.write_text(method.read_text().replace('"database"', '"external"'))
 
     def shell(self, command, url):
         return subprocess.run(["sh", "-c", command.replace("localhost:8080", url)], cwd=self.folder,
