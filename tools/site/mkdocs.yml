@@ -57,7 +57,6 @@ nav:
       - docs/spring-tutorial.md
       - docs/guide/spring.md
       - docs/guide/spring-transactions.md
-      - docs/guide/spring-testing.md
       - docs/guide/spring-crash-test.md
       - docs/guide/spring-connections.md
       - docs/guide/spring-listeners.md
@@ -178,7 +177,6 @@ nav:
       - docs/guide/spring.zh.md
       - docs/guide/spring-transactions.zh.md
       - docs/guide/spring-writes.zh.md
-      - docs/guide/spring-testing.zh.md
       - docs/guide/spring-crash-test.zh.md
       - docs/guide/spring-connections.zh.md
       - docs/guide/spring-listeners.zh.md

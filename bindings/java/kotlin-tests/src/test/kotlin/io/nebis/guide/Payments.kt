@@ -2,6 +2,8 @@
 package io.nebis.guide
 
 import io.nebis.spring.Idempotent
+import io.nebis.spring.Idempotent.Effects
+import io.nebis.spring.Idempotent.Scope
 import io.nebis.spring.IdempotentContext
 import kotlin.coroutines.coroutineContext
 import kotlinx.coroutines.reactor.ReactorContext
@@ -19,7 +21,7 @@ interface Bank {
 @Service
 class Payments(private val bank: Bank) {
     // [pay]
-    @Idempotent(bizType = "pay", effects = "external", keyExpression = "#order.id", scope = "caller")
+    @Idempotent(bizType = "pay", effects = Effects.EXTERNAL, keyExpression = "#order.id", scope = Scope.CALLER)
     suspend fun pay(order: Order): Receipt {
         val running = coroutineContext[ReactorContext]?.context?.get(IdempotentContext::class.java)
         return bank.charge(order, running?.attempt()?.key())

@@ -2,6 +2,7 @@
 package io.nebis.example.chain;
 
 import io.nebis.spring.Idempotent;
+import io.nebis.spring.Idempotent.Effects;
 import io.nebis.spring.IdempotentStep;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
@@ -31,14 +32,14 @@ public class Orders {
         }
 
         // [pay]
-        @IdempotentStep(value = "pay", effects = "external", settings = "on-unknown=retry")
+        @IdempotentStep(value = "pay", effects = Effects.EXTERNAL, settings = "on-unknown=retry")
         public Receipt pay(Cart cart) {
             return payments.post().uri("/payments").body(cart).retrieve().body(Receipt.class);
         }
         // [/pay]
 
         @Transactional
-        @IdempotentStep(value = "save", effects = "database")
+        @IdempotentStep(value = "save", effects = Effects.DATABASE)
         public String save(Cart cart) {
             String row = ledger.write("orders", cart);
             ledger.takeFromStock(cart);

@@ -2,6 +2,7 @@
 package io.nebis.example.chain;
 
 import io.nebis.spring.Idempotent;
+import io.nebis.spring.Idempotent.Effects;
 import java.util.Map;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
@@ -28,7 +29,7 @@ public class Payments {
 
     @PostMapping("/payments")
     @Transactional
-    @Idempotent(bizType = "pay", effects = "database", keyFromHeader = "Idempotency-Key")
+    @Idempotent(bizType = "pay", effects = Effects.DATABASE, keyFromHeader = "Idempotency-Key")
     public Receipt pay(@RequestBody Cart cart) {
         String row = ledger.write("payments", cart);
         ledger.addRevenue(cart);

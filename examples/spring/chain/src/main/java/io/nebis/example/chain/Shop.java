@@ -3,6 +3,7 @@ package io.nebis.example.chain;
 
 import feign.Retryer;
 import io.nebis.spring.Idempotent;
+import io.nebis.spring.Idempotent.Effects;
 import io.nebis.spring.IdempotentStep;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
@@ -38,13 +39,13 @@ public class Shop {
             this.orders = orders;
         }
 
-        @IdempotentStep(value = "order", effects = "external", settings = "on-unknown=retry")
+        @IdempotentStep(value = "order", effects = Effects.EXTERNAL, settings = "on-unknown=retry")
         public Receipt order(Cart cart) {
             return orders.create(cart);
         }
 
         @Transactional
-        @IdempotentStep(value = "save", effects = "database")
+        @IdempotentStep(value = "save", effects = Effects.DATABASE)
         public String save(Cart cart) {
             return ledger.write("shop", cart);
         }

@@ -10,18 +10,14 @@ import io.nebis.example.guide.Shop.Orders;
 import io.nebis.example.guide.Shop.Receipt;
 import io.nebis.example.guide.Shop.Reply;
 import io.nebis.spring.Idempotent;
-import io.nebis.spring.IdempotentCallerResolver;
+import io.nebis.spring.Idempotent.Effects;
+import io.nebis.spring.Idempotent.Scope;
 import io.nebis.spring.IdempotentContext;
-import io.nebis.spring.IdempotentException;
 import io.nebis.spring.IdempotentOutcomeResolver;
 import io.nebis.spring.IdempotentOutcomeResolver.Finding;
-import java.util.Map;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.context.annotation.Bean;
 import org.springframework.transaction.annotation.Transactional;
-import org.springframework.web.bind.annotation.ExceptionHandler;
-import org.springframework.web.bind.annotation.PostMapping;
-import org.springframework.web.bind.annotation.RequestBody;
 
 /** The snippets of the Spring guide. */
 class Basics {
@@ -29,19 +25,15 @@ class Basics {
     @Autowired private BankClient bank;
     @Autowired private Messages messages;
 
-    interface Logins {
-        String currentUserId();
-    }
-
     // [create]
     @Transactional
-    @Idempotent(bizType = "createOrder", effects = "database", keyFromHeader = "Idempotency-Key")
-    public Order create(NewOrder request) {  // a service's method
+    @Idempotent(bizType = "createOrder", effects = Effects.DATABASE, keyFromHeader = "Idempotency-Key")
+    public Order create(NewOrder request) {
         return orders.save(request);
     }
     // [/create]
 
-    @Idempotent(bizType = "charge", effects = "external", keyExpression = "#charge.orderId", scope = "public")
+    @Idempotent(bizType = "charge", effects = Effects.EXTERNAL, keyExpression = "#charge.orderId", scope = Scope.PUBLIC)
     public Receipt charge(Charge charge) {
         // [declined]
         Reply reply = bank.charge(charge);
@@ -55,9 +47,9 @@ class Basics {
 
     // [effect-start]
     @Transactional
-    @Idempotent(bizType = "placeOrder", effects = "external", marksEffectStart = true,
+    @Idempotent(bizType = "placeOrder", effects = Effects.EXTERNAL, marksEffectStart = true,
             keyFromHeader = "Idempotency-Key")
-    public Order place(@RequestBody NewOrder request) {
+    public Order place(NewOrder request) {
         Order order = orders.save(request);
         IdempotentContext.current().markEffectStart();
         messages.send(order);
@@ -65,32 +57,10 @@ class Basics {
     }
     // [/effect-start]
 
-    // [window]
-    @PostMapping("/order-form")
-    @Idempotent(bizType = "orderForm", effects = "database", window = "5s")
-    public Order submit(@RequestBody NewOrder form) {
-        return orders.save(form);
-    }
-    // [/window]
-
-    // [handler]
-    @ExceptionHandler(IdempotentException.class)
-    public Map<String, String> handle(IdempotentException refusal) {
-        return Map.of("error", refusal.getProblem()); // the message is for your log
-    }
-    // [/handler]
-
     // [resolver]
     @Bean
     IdempotentOutcomeResolver askBank(BankClient bank) {
         return question -> bank.findCharge(question.key()).map(Finding::happened).orElse(Finding.unknown());
     }
     // [/resolver]
-
-    // [caller]
-    @Bean
-    IdempotentCallerResolver caller(Logins logins) {
-        return logins::currentUserId;
-    }
-    // [/caller]
 }

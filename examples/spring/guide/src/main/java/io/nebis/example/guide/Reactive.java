@@ -4,6 +4,7 @@ package io.nebis.example.guide;
 import io.nebis.example.guide.Shop.Order;
 import io.nebis.example.guide.Shop.Receipt;
 import io.nebis.spring.Idempotent;
+import io.nebis.spring.Idempotent.Effects;
 import io.nebis.spring.IdempotentContext;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.web.bind.annotation.PostMapping;
@@ -25,7 +26,7 @@ class Reactive {
 
     // [order]
     @PostMapping("/orders")
-    @Idempotent(bizType = "order", effects = "database", window = "5s")
+    @Idempotent(bizType = "order", effects = Effects.DATABASE, keyFromHeader = "Idempotency-Key")
     public Mono<Receipt> order(@RequestBody Mono<Order> order) {
         return order.flatMap(orders::place);
     }

@@ -3,19 +3,17 @@ package io.nebis.example.guide;
 
 import io.nebis.example.guide.Shop.Cart;
 import io.nebis.example.guide.Shop.Order;
-import io.nebis.example.guide.Shop.Orders;
 import io.nebis.example.guide.Shop.Receipt;
 import io.nebis.spring.Idempotent;
+import io.nebis.spring.Idempotent.Effects;
 import io.nebis.spring.IdempotentContext;
 import org.springframework.beans.factory.annotation.Autowired;
-import org.springframework.transaction.annotation.Transactional;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.RequestParam;
 
 /** The snippets about local and global transactions. */
 class Transactions {
-    @Autowired private Orders orders;
     @Autowired private AuditLog auditLog;
     @Autowired private CheckoutService service;
     @Autowired private OrderService orderService;
@@ -41,7 +39,7 @@ class Transactions {
 
     // [commits-in]
     @PostMapping("/orders")
-    @Idempotent(bizType = "submitOrder", effects = "database", keyFromHeader = "Idempotency-Key",
+    @Idempotent(bizType = "submitOrder", effects = Effects.DATABASE, keyFromHeader = "Idempotency-Key",
             commitsIn = "OrderService.place")
     public Receipt submit(@RequestParam String draftId) {
         Order draft = drafts.load(draftId);
@@ -51,23 +49,6 @@ class Transactions {
     }
     // [/commits-in]
 
-    // [atomic]
-    @Transactional
-    @Idempotent(bizType = "createOrder", effects = "database", keyExpression = "#order.number", scope = "public")
-    public Receipt create(Order order) {
-        return orders.place(order);
-    }
-    // [/atomic]
-
-    // [inside]
-    @Transactional
-    @Idempotent(bizType = "placeOrder", effects = "database", keyExpression = "#order.number", scope = "public",
-            settings = "claim=inside")
-    public Receipt place(Order order) {
-        return orders.place(order);
-    }
-    // [/inside]
-
     void audit(String entry) {
         // [audit]
         IdempotentContext.current().withoutEffect(() -> auditLog.save(entry));   // save() has REQUIRES_NEW
@@ -76,7 +57,7 @@ class Transactions {
 
     // [seata]
     @PostMapping("/checkout")
-    @Idempotent(bizType = "checkout", effects = "database", keyExpression = "#cart.id",
+    @Idempotent(bizType = "checkout", effects = Effects.DATABASE, keyExpression = "#cart.id",
             outcomeResolver = "checkoutResolver")
     public Receipt checkout(@RequestBody Cart cart) {
         return service.checkout(cart);  // @GlobalTransactional

@@ -28,9 +28,7 @@ class PointsTest extends ShopFixture {
 
     @Test
     void noCrashDoublesOrLosesPoints() {
-        // [crash]
         crashTest.of(key -> listener.onOrderPaid(paid(key))).effect("points", this::points).forbidOperator().verify();
-        // [/crash]
     }
 
     @Test

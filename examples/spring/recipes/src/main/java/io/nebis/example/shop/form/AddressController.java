@@ -15,10 +15,8 @@ class AddressController {
         this.addresses = addresses;
     }
 
-    // [add]
     @PostMapping("/addresses")
     R<String> add(@Valid AddressForm form) {
         return R.ok(addresses.add(Login.userId(), form));
     }
-    // [/add]
 }

@@ -10,17 +10,18 @@ import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.stereotype.Component;
 
 /** The three phases. Seata's fence runs each in a transaction, and stops a try that comes after its cancel. */
-// [action]
 @LocalTCC
 @Component
 public class ReservationAction {
     @Autowired private Ledger ledger;
 
+    // [action]
     @TwoPhaseBusinessAction(name = "reserve", commitMethod = "confirm", rollbackMethod = "cancel", useTCCFence = true)
     public String prepare(String orderId, @BusinessActionContextParameter("product") int product) {
         ledger.change(product, -1, 1);
         return ledger.add("reservation", orderId);
     }
+    // [/action]
 
     public boolean confirm(BusinessActionContext context) {
         ledger.change(context.getActionContext("product", Integer.class), 0, -1);
@@ -32,4 +33,3 @@ public class ReservationAction {
         return true;
     }
 }
-// [/action]
