@@ -45,7 +45,7 @@ constexpr auto changes_of_0_3 = std::to_array<DefaultChange>({
      .subject = "a change that hides records",
      .level = DefaultChange::Level::operation,
      .before = "Start-up logs a warning, and retries of the hidden requests run again.",
-     .after = "Start-up is refused until you [keep the records or accept the change](changes.md).",
+     .after = "The instance fails to start until you [keep the records or accept the change](changes.md).",
      .to_override = "`nebis config accept`"},
     {.flag = NEBIS_FLAG(stores_record_details),
      .subject = "a record's path, key and caller",
@@ -81,7 +81,7 @@ constexpr auto changes_of_0_3 = std::to_array<DefaultChange>({
      .subject = "gateway: a path such as `/orders/[0-9]+`",
      .level = DefaultChange::Level::operation,
      .before = "It is literal text, and start-up logs a warning.",
-     .after = "Start-up is refused.",
+     .after = "The instance fails to start.",
      .to_override = "escapes such as `%5B`"},
     {.flag = NEBIS_FLAG(relays_auth_responses),
      .subject = "gateway: `forward-auth`",
@@ -202,7 +202,7 @@ constexpr auto changes_of_0_3 = std::to_array<DefaultChange>({
     {.flag = NEBIS_FLAG(retries_uncommitted_failures),
      .subject = "Spring: a failure that committed nothing",
      .level = DefaultChange::Level::operation,
-     .before = "An unlisted exception blocks the key, and a returned failure is replayed.",
+     .before = "An unlisted exception holds the key, and a returned failure is replayed.",
      .after =
          "[A retry runs](upgrade-older.md#failures-of-undeclared-methods), even after an effect outside the database.",
      .to_override = "`mode: execute`"},
@@ -210,7 +210,7 @@ constexpr auto changes_of_0_3 = std::to_array<DefaultChange>({
      .subject = "Spring and C: an unknown outcome in the program's own transaction",
      .level = DefaultChange::Level::operation,
      .before = "After the rollback, a retry runs.",
-     .after = "The key is blocked. In Spring, a remote time-out or an earlier commit has this effect.",
+     .after = "The key is held. In Spring, a remote time-out or an earlier commit has this effect.",
      .to_override = "`on-unknown: retry`"},
     {.flag = NEBIS_FLAG(refuses_late_repeats),
      .subject = "Spring: a key from the content",
@@ -241,13 +241,13 @@ constexpr auto changes_of_0_3 = std::to_array<DefaultChange>({
      .subject = "Spring: a business key",
      .level = DefaultChange::Level::operation,
      .before = "Sa-Token's users and all tenants share it, and only the first caller gets the response.",
-     .after = "Each has its own. A service must name its scope, or the start is refused.",
+     .after = "Each has its own. A service must name its scope, or the application fails to start.",
      .to_override = "`scope`"},
     {.flag = NEBIS_FLAG(requires_visible_caller),
      .subject = "Spring: a WebFlux service without `Mono` or `scope`",
      .level = DefaultChange::Level::operation,
      .before = "Start-up warns that it cannot see its caller.",
-     .after = "The start is refused.",
+     .after = "The application fails to start.",
      .to_override = "`scope`"},
     {.flag = NEBIS_FLAG(requires_named_user),
      .subject = "Spring: a user object without a name or id",
@@ -259,7 +259,7 @@ constexpr auto changes_of_0_3 = std::to_array<DefaultChange>({
      .subject = "Spring: two methods with one `bizType`",
      .level = DefaultChange::Level::operation,
      .before = "Start-up logs a warning.",
-     .after = "The start is refused.",
+     .after = "The application fails to start.",
      .to_override = "`shared = true`"},
     {.flag = NEBIS_FLAG(runs_aspects_before_replay),
      .subject = "Spring: aspects without an order",
@@ -300,7 +300,7 @@ constexpr auto changes_of_0_4 = std::to_array<DefaultChange>({
      .subject = "Spring: a method without `effects`, `mode` or `window`",
      .level = DefaultChange::Level::operation,
      .before = "Nebis guesses what it changed, and start-up logs a warning.",
-     .after = "The start is refused until it [declares its effects](../guide/spring.md#effects).",
+     .after = "The application fails to start until it [declares its effects](../guide/spring.md#effects).",
      .to_override = "`effects`"},
     {.flag = NEBIS_FLAG(uses_declared_repeat_rules),
      .subject = "Spring: a method with only `mode` or `window`",
@@ -312,7 +312,7 @@ constexpr auto changes_of_0_4 = std::to_array<DefaultChange>({
      .subject = "Spring: an application whose only database is MongoDB",
      .level = DefaultChange::Level::instance,
      .before = "Start-up warns that Nebis does not use it.",
-     .after = "The start is refused until a store is named.",
+     .after = "The application fails to start until a store is named.",
      .to_override = "`datasources.<name>.url`"},
 });
 
@@ -327,11 +327,12 @@ constexpr auto changes_of_0_5 = std::to_array<DefaultChange>({
               "A new request has new step keys.",
      .to_override = "a step's [kind and arguments](../guide/steps.md#kinds-of-steps)"},
     {.flag = NEBIS_FLAG(requires_failure_expression),
-     .subject = "Spring: a `\"database\"` method without `failureExpression`",
+     .subject = "Spring: a `DATABASE` method without `failureExpression`",
      .level = DefaultChange::Level::operation,
      .before = "A result without a visible write frees the key, and start-up logs a warning.",
-     .after = "`void` is final. A method that returns a value stops the start until it [says which values are "
-              "failures](../guide/spring.md#effects).",
+     .after =
+         "`void` is final. The application fails to start until a method that returns a value [says which values are "
+         "failures](../guide/spring.md#effects).",
      .to_override = "`failure-expression`"},
     {.flag = NEBIS_FLAG(holds_doubtful_failures),
      .subject = "Spring: an exception after a statement that may have written",
@@ -340,10 +341,10 @@ constexpr auto changes_of_0_5 = std::to_array<DefaultChange>({
      .after = "The outcome is unknown.",
      .to_override = "[read-only functions](../guide/spring-writes.md#read-only-functions)"},
     {.flag = NEBIS_FLAG(refuses_calls_outside_steps),
-     .subject = "Spring Cloud: a call with a key from a `\"database\"` method",
+     .subject = "Spring Cloud: a call with a key from a `DATABASE` method",
      .level = DefaultChange::Level::operation,
      .before = "It is sent. After a failure, the retry may send it with another key.",
-     .after = "It is refused before it is sent. It belongs in [an `\"external\"` step](../guide/spring-cloud.md).",
+     .after = "It is refused before it is sent. It belongs in [an `EXTERNAL` step](../guide/spring-cloud.md).",
      .to_override = "mark the call as a read"},
     {.flag = NEBIS_FLAG(requires_known_payments),
      .subject = "`--free-unmentioned` with a file that lists only open records",
@@ -361,7 +362,7 @@ constexpr auto changes_of_0_5 = std::to_array<DefaultChange>({
      .subject = "An effect that a rollback may not have undone",
      .level = DefaultChange::Level::operation,
      .before = "A retry can repeat it.",
-     .after = "[The key stays taken](#effects-outside-a-transaction).",
+     .after = "[The key is held](#effects-outside-a-transaction).",
      .to_override = "depends on the case"},
 });
 
@@ -369,12 +370,12 @@ constexpr auto changes_of_0_5 = std::to_array<DefaultChange>({
 // `telemetry::report_unenforced_rule`.
 constexpr auto changes_of_0_6 = std::to_array<DefaultChange>({
     {.flag = NEBIS_FLAG(marks_writes),
-     .subject = "Spring: a crash in a `\"database\"` method that has no transaction of its own",
+     .subject = "Spring: a crash in a `DATABASE` method that has no transaction of its own",
      .level = DefaultChange::Level::operation,
      .before = "The outcome is unknown. An attempt that has lost its key can still commit.",
      .after = "A retry runs unless a write may have committed. An attempt that has lost its key cannot commit its "
               "first write.",
-     .to_override = "`effects = \"external\"`"},
+     .to_override = "`Effects.EXTERNAL`"},
     {.flag = NEBIS_FLAG(tracks_standing_effects),
      .subject = "A request with steps that fails while an effect stands",
      .level = DefaultChange::Level::operation,
@@ -386,9 +387,10 @@ constexpr auto changes_of_0_6 = std::to_array<DefaultChange>({
      .subject = "Spring: a method that Nebis cannot run safely",
      .level = DefaultChange::Level::operation,
      .before = "It runs.",
-     .after = "A listed step without a method stops the start. So do a `suspend` function that returns a `Result`, "
-              "and an unknown class in a failure expression. "
-              "An abandoned request whose login is more than a name resumes only with `runAsCaller`.",
+     .after =
+         "The application fails to start if a listed step has no method, a `suspend` function returns a `Result`, or "
+         "there is an unknown class in a failure expression. "
+         "An abandoned request whose login is more than a name resumes only with `runAsCaller`.",
      .to_override = "the operation's `defaults`"},
     {.flag = NEBIS_FLAG(frees_failures_without_effect),
      .subject = "A failure without an effect: in Spring with steps, `marksEffectStart` or Seata, and on an `atomic` "
@@ -413,7 +415,7 @@ constexpr auto changes_of_0_6 = std::to_array<DefaultChange>({
      .subject = "Spring: the general `retryable-exceptions` or classifier, after a possible effect",
      .level = DefaultChange::Level::operation,
      .before = "It frees the key, so a retry can repeat the effect.",
-     .after = "The key stays taken. Start-up names the methods that lose the list.",
+     .after = "The key is held. Start-up names the methods that lose the list.",
      .to_override = "the operation's `retryable-exceptions` or `exception-classifier`"},
     {.flag = NEBIS_FLAG(skips_redis_for_transactions),
      .subject = "Spring: a `@Transactional` method, if the starter finds Redis by itself",
@@ -426,7 +428,7 @@ static_assert(changes_of_0_6.size() <= 8, "each row is a behaviour that must be 
 
 constexpr auto changes_of_0_7 = std::to_array<DefaultChange>({
     {.flag = NEBIS_FLAG(holds_half_done_requests),
-     .subject = "Spring: database work fails transiently after an earlier commit of the same `\"database\"` method",
+     .subject = "Spring: database work fails transiently after an earlier commit of the same `DATABASE` method",
      .level = DefaultChange::Level::operation,
      .before = "The error is replayed, and no list shows the half-done request.",
      .after = "The outcome is unknown, so the request is held and listed.",
@@ -450,11 +452,12 @@ constexpr auto changes_of_0_7 = std::to_array<DefaultChange>({
      .after = "Each has its own keys, as with HTTP.",
      .to_override = "`scope: public`"},
     {.flag = NEBIS_FLAG(refuses_unsafe_entry_points),
-     .subject = "Spring: a RocketMQ listener or Stream consumer without a named key, a broadcast, or a TCC action. "
+     .subject = "Spring: a RocketMQ listener or Stream consumer without a named key, a broadcast, a TCC action, or a "
+                "Dubbo service that streams or is generated. "
                 "Drogon: a route that fails [the plug-in's checks](../guide/drogon.md#checks)",
      .level = DefaultChange::Level::operation,
      .before = "The application gets a warning.",
-     .after = "The start or the request fails, and names the remedy.",
+     .after = "The application fails to start, or the request fails. The error names the remedy.",
      .to_override = "the operation's `defaults`"},
     {.flag = NEBIS_FLAG(keeps_key_after_write),
      .subject = "gateway: a status such as 429 after a write, with receipts in one transaction",
@@ -466,7 +469,8 @@ constexpr auto changes_of_0_7 = std::to_array<DefaultChange>({
      .subject = "steps: a database step, several undo steps for one effect, or a step that returns an envelope",
      .level = DefaultChange::Level::operation,
      .before = "A database step's effect is listed only if an undo step names it. All undo steps are alternatives.",
-     .after = "Its effect is listed unless it was undone or `stays`. The start fails if a step leaves this open.",
+     .after = "Its effect is listed unless it was undone or `stays`. The application fails to start if a step does not "
+              "say which applies.",
      .to_override = "the operation's `defaults`"},
     {.flag = NEBIS_FLAG(skips_redis_for_marked_writes),
      .subject = "Spring: a `DATABASE` method above a transactional service, if the starter finds Redis by itself",
