@@ -187,7 +187,7 @@ TEST_P(PlainSql, a_batch_has_one_commit) {
     for (const auto& outcome : finished) EXPECT_TRUE(outcome.value().applied);
     for (const auto& outcome : begun) EXPECT_EQ(outcome.value().kind, Begun::acquired);
     EXPECT_EQ(std::ranges::count_if(sent, commits), 1);
-    EXPECT_EQ(sent.size(), postgres() || contains(other_->run("SELECT version()"), "MariaDB") ? 2U : tidb() ? 8U : 9U);
+    EXPECT_EQ(sent.size(), postgres() || contains(other_->run("SELECT version()"), "MariaDB") ? 2U : tidb() ? 9U : 10U);
 }
 
 TEST_P(PlainSql, an_uncommitted_claim_blocks_only_its_key) {
