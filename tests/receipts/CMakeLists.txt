@@ -14,7 +14,9 @@ if(TARGET nebis)
     nebis_script_test(receipts.day COMMAND ${day} --short --only deadlock error-after-commit worker-killed gateway-killed
                       LABELS integration TIMEOUT 900 ENVIRONMENT ${environment} TIER 2)
     nebis_script_test(receipts.day_long COMMAND ${day} LABELS integration long TIMEOUT 1800 ENVIRONMENT ${environment})
-    nebis_script_test(compat.0.6.0.receipts
-        COMMAND "${Nebis_SOURCE_DIR}/tests/compat/run" $<TARGET_FILE_DIR:nebis> 0.6.0 receipts
-        LABELS integration TIMEOUT 900 ENVIRONMENT ${environment} TIER 2)
+    foreach(release IN ITEMS 0.6.0 0.7.0)
+        nebis_script_test(compat.${release}.receipts
+            COMMAND "${Nebis_SOURCE_DIR}/tests/compat/run" $<TARGET_FILE_DIR:nebis> ${release} receipts
+            LABELS integration TIMEOUT 900 ENVIRONMENT ${environment} TIER 2)
+    endforeach()
 endif()

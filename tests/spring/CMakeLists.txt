@@ -108,7 +108,7 @@ foreach(scene IN ITEMS orders hosts checkout chain rpc seata)
     set_tests_properties(spring.${scene} PROPERTIES FIXTURES_REQUIRED java RESOURCE_LOCK scene)
 endforeach()
 
-foreach(release IN ITEMS 0.4.0 0.5.0 0.6.0)
+foreach(release IN ITEMS 0.4.0 0.5.0 0.6.0 0.7.0)
     nebis_script_test(compat.${release}.spring COMMAND "${Nebis_SOURCE_DIR}/tests/compat/run" $<TARGET_FILE_DIR:nebis> ${release} spring
         NEEDS nebis_jni LABELS integration TIMEOUT 300 ENVIRONMENT "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
     set_tests_properties(compat.${release}.spring PROPERTIES FIXTURES_REQUIRED java RESOURCE_LOCK maven)
