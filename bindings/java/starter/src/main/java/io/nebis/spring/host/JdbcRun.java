@@ -14,9 +14,13 @@ import java.sql.Types;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.regex.Pattern;
 
 /** Runs a list of statements on one thread, while another thread may give up on it. */
 final class JdbcRun implements Callable<Replies> {
+    /** Only MySQL's family has phases, and there the engine's writes return no rows. */
+    private static final Pattern MYSQL_WRITE = Pattern.compile("(INSERT|UPDATE|DELETE) ");
+
     private final JdbcSession session;
     private final List<Statement> statements;
     private final Phase phase;
@@ -80,10 +84,14 @@ final class JdbcRun implements Callable<Replies> {
         return new Replies(List.copyOf(replies), failure, sent);
     }
 
-    private static Reply execute(Connection connection, Statement statement) throws SQLException {
+    private Reply execute(Connection connection, Statement statement) throws SQLException {
         if (statement.parameters().isEmpty()) {
             try (java.sql.Statement plain = connection.createStatement()) {
                 plain.setEscapeProcessing(false);
+                // Before `execute` sends a write, Connector/J asks the server whether the session is read-only.
+                if (phase != Phase.AUTO_COMMIT && MYSQL_WRITE.matcher(statement.text()).lookingAt()) {
+                    return new Reply(List.of(), plain.executeUpdate(statement.text()));
+                }
                 return reply(plain, plain.execute(statement.text()));
             }
         }
