@@ -29,10 +29,10 @@ std::vector<DriverKey> keys() {
         "results", DriverKey::Kind::flag, "true",
         "Cache finished results for a few minutes, so that most duplicates do not reach the store. `false` uses Redis "
         "for locks only, which saves memory but costs a read from the store for each duplicate."));
-    all.push_back(driver::driver_key(
-        "cache-only", DriverKey::Kind::flag, "false",
-        "`atomic` operations use only the result cache and take no lock, except with `claim: inside`, `fail-open: "
-        "false` or `profile: article`. The Spring starter turns it on if it finds Redis by itself."));
+    all.push_back(
+        driver::driver_key("cache-only", DriverKey::Kind::flag, "false",
+                           "`atomic` operations use only the result cache and take no lock. docs/guide/locks.md has "
+                           "the exceptions. The Spring starter turns it on if it finds Redis by itself."));
     all.push_back(
         driver::driver_key("skip-atomic", DriverKey::Kind::flag, "false",
                            "The requests that `cache-only` describes do not use Redis at all. From `defaults: \"0.7\"` "

@@ -56,9 +56,8 @@ std::vector<Row> http_rows() {
          .kind = Kind::list,
          .max = 64,
          .check = check_header_name,
-         .about = "Additional response headers to store and replay, such as `X-Signature`. Headers that are needed to "
-                  "interpret the response, such as Content-Type, Content-Encoding and Location, are always stored; "
-                  "docs/guide/http.md lists them. Set-Cookie is never stored."},
+         .about = "Additional response headers to store and replay, such as `X-Signature`. docs/guide/http.md says "
+                  "which headers are always stored, and which never are."},
         {.path = "http.unbound-names",
          .field = [](T& t) -> Field { return &t.settings.http.unbound_names; },
          .kind = Kind::list,

@@ -205,9 +205,8 @@ std::vector<Row> upkeep_rows() {
          .field = [](T& t) -> Field { return &t.settings.key_rule_guard; },
          .kind = Kind::flag,
          .fleet = true,
-         .about = "Save each operation's key rule in the store, and refuse to serve an operation whose rule differs. A "
-                  "changed rule gives old requests new keys, so their retries would run again. Use `accept-key-rule` "
-                  "to confirm an intended change. `false` also turns off the other checks for changes that hide "
+         .about = "Save each operation's key rule in the store, and refuse to serve an operation whose rule differs. "
+                  "See `accept-key-rule`. `false` also turns off the other checks for changes that hide "
                   "records, which docs/operate/changes.md lists."},
         {.path = "request-hash-scheme",
          .field = [](T& t) -> Field { return &t.settings.request_hash_scheme; },
@@ -215,9 +214,8 @@ std::vector<Row> upkeep_rows() {
          .min = identify::first_scheme,
          .max = identify::current_scheme,
          .unset = "the newest",
-         .about = "The request hash scheme for new records. Every release reads all earlier schemes. Set 2 while "
-                  "release 0.1.0 is still running or you may roll back to it, and 3 for release 0.2.0; "
-                  "see docs/operate/upgrade.md.",
+         .about = "The request hash scheme for new records. Every release reads all earlier schemes. Set it only for "
+                  "an upgrade from 0.1.0 or 0.2.0, as docs/operate/upgrade-older.md describes.",
          .too_low = "requests that only the newest scheme distinguishes count as equal",
          .too_high = "an older release refuses retries of new records"},
         {.path = "instance",
@@ -437,9 +435,8 @@ std::vector<Row> seal_rows() {
          .max = 16,
          .check = check_plain_name,
          .unset = "the only key",
-         .about = "The id of the key that seals new data. All keys are used for reading. To rotate: add a key on every "
-                  "instance, make it current on every instance, run `nebis reseal`, and remove the old key. `none` "
-                  "means that nothing is sealed yet; use it to add the first key to running instances."},
+         .about = "The id of the key that seals new data. All keys are used for reading. `none` means that nothing is "
+                  "sealed yet. docs/operate/sealing.md says how to add or rotate a key."},
         {.path = "seal.required",
          .field = [](T& t) -> Field { return &t.settings.seal.required; },
          .kind = Kind::flag,

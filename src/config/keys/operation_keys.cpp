@@ -129,11 +129,8 @@ std::vector<Row> operation_rows() {
          .max = 64,
          .check = check_digest_start,
          .unset = "no change of the rule is accepted",
-         .about = "The digest of a new key rule that may replace the stored one; see `key-rule-guard`. The error for a "
-                  "changed rule shows this digest. The first instance that starts with the new rule stores it, and "
-                  "instances that start later with the old rule are rejected. Records created under the old rule can "
-                  "no longer be found, so wait until their retries have ended. The key also takes the "
-                  "digest from the error for another change that hides records."},
+         .about = "Accepts a new key rule, or another change that hides records. Set it to the digest that the error "
+                  "shows. The old records can then no longer be found, so follow the steps in docs/guide/keys.md."},
         {.path = "key-required",
          .field = [](T& t) -> Field { return &t.operation.key_required; },
          .kind = Kind::flag,
