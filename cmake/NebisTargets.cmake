@@ -1,4 +1,4 @@
-# The functions that every CMakeLists.txt uses. CONTRIBUTING.md shows each with an example.
+# The functions that every CMakeLists.txt uses.
 
 set(NEBIS_CMAKE_DIR "${CMAKE_CURRENT_LIST_DIR}")
 set(NEBIS_INSTALL_CMAKE_DIR "${CMAKE_INSTALL_LIBDIR}/cmake/Nebis")
