@@ -17,7 +17,7 @@ INTRODUCTION = """# The `nebis` command
 <!-- Generated from `nebis --help` by tests/golden/cli_test.py; edit apps/nebis/ instead. -->
 
 `nebis` reads the same [configuration](configuration.md) as your service. It prints results to stdout and messages to
-stderr.
+stderr. This page describes each option once, and `--help` shows all those of a command.
 
 | flag | meaning |
 | --- | --- |
@@ -47,17 +47,36 @@ def subcommands(text):
     return re.findall(r"^  (\w+) ", text.partition("\nSubcommands:\n")[2].split("\n\n")[0], re.MULTILINE)
 
 
-def sections(*path):
+def without_known_options(text, known):
+    """Returns the help without the options that an earlier command describes in the same words, and their names."""
+    names = []
+
+    def keep_if_new(option):
+        words = " ".join(option[0].split())
+        if words not in known:
+            known.add(words)
+            return option[0]
+        if option[1] != "--help":
+            names.append(f"`{option[1]}`")
+        return ""
+    rest = re.sub(r"^  (?:-\w,)?(--[\w-]+).*\n(?: {3,}.*\n)*", keep_if_new, text, flags=re.MULTILINE)
+    return re.sub(r"^[\w ]+:\n(?! )", "", rest, flags=re.MULTILINE), names
+
+
+def sections(known, *path):
     text = nebis(*path, "--help").stdout
-    shown = re.sub(r"\n{3,}", "\n\n", re.sub(r" +\n", "\n", text)).strip()
+    shown, names = without_known_options(re.sub(r" +\n", "\n", text), known)
+    shown = re.sub(r"\n{3,}", "\n\n", shown).strip()
     yield f"\n## {' '.join(['nebis', *path])}\n\n```text\n{shown}\n```\n"
+    if names:
+        yield f"\nAlso, as above: {', '.join(names)}.\n"
     for name in subcommands(text):
-        yield from sections(*path, name)
+        yield from sections(known, *path, name)
 
 
 class CommandLine(unittest.TestCase):
     def test_reference_page_is_current(self):
-        page = INTRODUCTION + "".join(sections())
+        page = INTRODUCTION + "".join(sections(set()))
         if os.environ.get("NEBIS_UPDATE_GOLDEN"):
             PAGE.write_text(page)
         self.assertEqual(PAGE.read_text(), page)

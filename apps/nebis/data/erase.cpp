@@ -84,7 +84,7 @@ void add_erase(CLI::App& app, ExitCode& code) {
     CLI::App* const command = add_admin_command(app, "erase", "Erase the data of one caller", flags, &run_erase, code);
     command->add_option("--caller", request.caller, "The caller, as `nebis records show` prints it")->required();
     command->add_option("--tenant", request.tenant, "The caller's tenant, if there is one");
-    command->add_flag("--keep-keys", request.keep_keys, "Keep the keys blocked, so that no retry runs again");
+    command->add_flag("--keep-keys", request.keep_keys, "Keep the keys, so that no retry runs again");
     command->add_option("--reason", request.reason, "Why; it goes into the audit log, so do not name the caller");
     command->add_flag("--dry-run", request.dry_run, "Count the data, but change nothing");
     command->add_flag("-y,--yes", flags->yes, "Do not ask for confirmation");

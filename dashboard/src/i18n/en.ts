@@ -106,7 +106,7 @@ export const en = {
   },
   statusMeanings: {
     unknown:
-      "The effect may have happened. Unless the operation retries by itself, the key is blocked until you settle it.",
+      "The effect may have happened. Unless the operation retries by itself, the key is held until you settle it.",
     processing: "An attempt is running. Duplicates wait, or are told to try again.",
     success: "The request is done. Duplicates get the stored response.",
     rejected: "The request was refused for good. Duplicates get the same refusal.",

@@ -418,7 +418,7 @@ std::vector<Row> seal_rows() {
          .about = "A secret of at least 32 random bytes that seals (encrypts with AES-256-GCM) stored bodies. If a "
                   "key is set, every body in a record and in the lock service is sealed. `<name>` is the key id stored "
                   "with each sealed body: 1 to 16 letters, digits, `_` or `-`. If a record's key is missing, its "
-                  "request is rejected and never runs again."},
+                  "request is rejected until the record expires."},
         {.path = "seal.keys.<name>.secret-file",
          .field = [](T& t) -> Field { return &t.settings.seal.keys[std::string(t.name)].file; },
          .kind = Kind::text,

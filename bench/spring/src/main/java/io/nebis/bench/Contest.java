@@ -50,6 +50,7 @@ final class Contest {
         contestants.put("http-by-hand", fresh(new HttpOrders(port, "/by-hand")));
         contestants.put("http", fresh(new HttpOrders(port, "/starter")));
         contestants.put("http-layered", fresh(new HttpOrders(port, "/layered")));
+        contestants.put("http-layered-locked", fresh(new HttpOrders(port, "/layered-locked")));
         contestants.put("http-virtual-by-hand", fresh(new HttpOrders(virtualPort, "/by-hand")));
         contestants.put("http-virtual", fresh(new HttpOrders(virtualPort, "/starter")));
         contestants.put("mixed-by-hand", mixed(orders::byHand));

@@ -39,4 +39,12 @@ public class OrderController {
     public Receipt layered(@RequestBody Order order) {
         return orders.unprotected(order);
     }
+
+    /** These defaults keep the lock in Redis. */
+    @PostMapping("/layered-locked")
+    @Idempotent(bizType = "layeredLocked", keyFromHeader = "Idempotency-Key", effects = "database",
+            settings = "defaults=0.6")
+    public Receipt layeredLocked(@RequestBody Order order) {
+        return orders.unprotected(order);
+    }
 }

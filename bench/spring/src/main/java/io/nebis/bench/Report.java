@@ -38,6 +38,7 @@ final class Report {
                 new Ratio("fresh-one-commit-to-default", "fresh-one-commit", "fresh", false, 1.1),
                 Ratio.toHand("http", "http", false, 1.2),
                 Ratio.toHand("http-layered", "http", false, 1.15),
+                new Ratio("http-layered-to-locked", "http-layered", "http-layered-locked", false, 1.05),
                 Ratio.toHand("http-virtual", "http-virtual", false, 1.1),
                 Ratio.toHand("mixed", "mixed", true, freshAim),
                 Ratio.toHand("duplicates", "duplicates", true, 6),
