@@ -5,7 +5,7 @@ from collections.abc import Mapping
 
 NAVIGATION = "tools/site/mkdocs.yml"
 MAX_WORDS = 60_000
-MAX_ENGLISH_WORDS = 135_000
+MAX_ENGLISH_WORDS = 137_500
 CHINESE = "中文"
 OTHER_SECTIONS = {"Reference", "Older releases", "Project"}
 

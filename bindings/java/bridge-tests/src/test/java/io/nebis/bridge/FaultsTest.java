@@ -61,9 +61,11 @@ class FaultsTest {
         failOverAndBack(url, "mariadb");
     }
 
-    @Test
-    void noCallFailsWhenTheFirstMysqlHostReturns() throws Exception {
-        failOverAndBack("jdbc:mysql://%s/app?failOverReadOnly=false&queriesBeforeRetrySource=3", "mysql-server");
+    @ParameterizedTest
+    @ValueSource(strings = {"jdbc:mysql://%s/app?failOverReadOnly=false&queriesBeforeRetrySource=3",
+        "jdbc:mariadb:sequential://%s/app?allowPublicKeyRetrieval=true"})
+    void noCallFailsWhenTheFirstMysqlHostReturns(String url) throws Exception {
+        failOverAndBack(url, "mysql-server");
     }
 
     private static void failOverAndBack(String url, String server) throws Exception {
