@@ -2,7 +2,7 @@
 #pragma once
 
 #include "blocking_call.hpp"
-#include "sql/claim_statements.hpp"
+#include "sql/borrowed/claim_statements.hpp"
 
 namespace nebis::c {
 

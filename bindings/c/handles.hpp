@@ -11,7 +11,7 @@
 #include "nebis/http.hpp"
 #include "own_transaction.hpp"
 #include "resolver.hpp"
-#include "sql/claim_statements.hpp"
+#include "sql/borrowed/claim_statements.hpp"
 
 #include <condition_variable>
 #include <deque>

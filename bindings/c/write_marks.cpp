@@ -4,7 +4,7 @@
 #include "payload/sealed_store.hpp"
 #include "protocol/record_rules.hpp"
 #include "runtime/call/call.hpp"
-#include "sql/claim_statements.hpp"
+#include "sql/borrowed/claim_statements.hpp"
 
 namespace api = nebis::c;
 using nebis::runtime::WriteMark;

@@ -2,7 +2,7 @@
 // The operator actions that change data. Each is written to the audit table before it starts.
 #include "admin/action_rules.hpp"
 #include "admin/actions_on_steps.hpp"
-#include "admin/audit_details.hpp"
+#include "admin/audit/details.hpp"
 #include "admin/server_errors/settle.hpp"
 #include "admin/step_records.hpp"
 #include "base/ascii.hpp"

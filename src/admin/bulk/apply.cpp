@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Performs a plan in batches. The audit entries of a batch are written before it starts, and their results afterwards.
 #include "admin/action_rules.hpp"
-#include "admin/audit_details.hpp"
+#include "admin/audit/details.hpp"
 #include "admin/bulk/asking.hpp"
 #include "admin/bulk/steps.hpp"
 #include "admin/server_errors/settle.hpp"

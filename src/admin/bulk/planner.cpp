@@ -2,7 +2,7 @@
 #include "admin/bulk/planner.hpp"
 
 #include "admin/action_rules.hpp"
-#include "admin/audit_details.hpp"
+#include "admin/audit/details.hpp"
 #include "admin/server_errors/settle.hpp"
 #include "admin/sheets/cells.hpp"
 #include "admin/step_records.hpp"

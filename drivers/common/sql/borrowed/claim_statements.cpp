@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "sql/claim_statements.hpp"
+#include "sql/borrowed/claim_statements.hpp"
 
 #include "base/digest.hpp"
 #include "sql/record_columns.hpp"
