@@ -76,7 +76,8 @@ class TripsTest {
         database = new Relay(Databases.address(server));
         redis = new Relay(REDIS);
         context = new SpringApplicationBuilder(Shop.Starter.class, Ledger.class, Counter.class,
-                RedisTest.Bundles.class, RedisTest.Clients.class).bannerMode(Banner.Mode.OFF).registerShutdownHook(false)
+                RedisTest.Bundles.class, RedisTest.Clients.class).bannerMode(Banner.Mode.OFF)
+                .registerShutdownHook(false)
                 .properties("spring.datasource.url=" + Databases.url(server, database.address()),
                         "spring.datasource.username=app", "spring.datasource.password=app-secret",
                         "spring.datasource.hikari.maximum-pool-size=4",
