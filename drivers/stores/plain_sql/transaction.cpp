@@ -156,6 +156,12 @@ void Transaction::refuse_read_only() {
     fail(read_only_server(dialect_));
 }
 
+void Transaction::refuse_changed_session() {
+    state_ = State::broken;
+    fail(Error(ErrorKind::unavailable, "the connection to " + dialect_.title() + " changed during a transaction")
+             .with_code(dialect_.code("lost")));
+}
+
 // Galera can acknowledge a COMMIT that lost certification, unless it is a statement of its own.
 bool Transaction::joins() const noexcept {
     return dialect_.is(Product::postgres) || (dialect_.is(Product::mariadb) && !dialect_.galera);

@@ -54,6 +54,8 @@ public:
     std::string lock_at_start(std::string locks);
     /// Fails, and closes the connection so that the pool can find a new primary.
     [[noreturn]] void refuse_read_only();
+    /// Fails, because a driver has replaced the session that ran the opening statements.
+    [[noreturn]] void refuse_changed_session();
 
 private:
     enum class State : std::uint8_t { unopened, peeked, open, closed, broken };

@@ -53,6 +53,7 @@ private:
         set_floor(number_of(row.at(first + 2)));
         existing_keys_ = number_of(row.at(first + 3));
         key_locks_ = row.at(first + 4).bytes;
+        if (key_locks_.size() < keys.size()) transaction_.refuse_changed_session();
         return locked;
     }
 
