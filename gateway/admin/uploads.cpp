@@ -50,7 +50,7 @@ std::string Uploads::put(std::string_view id, const std::string& actor, std::siz
         upload = &uploads_.back();
     }
     upload->bytes.resize(offset);
-    upload->bytes.append(piece);
+    upload->bytes.insert(upload->bytes.end(), piece.begin(), piece.end());
     std::string kept = upload->id;
     // All uploads together take no more memory than the largest file.
     while (held_bytes() > bulk::max_file_bytes) uploads_.erase(std::ranges::min_element(uploads_, {}, &Upload::used));
@@ -60,7 +60,8 @@ std::string Uploads::put(std::string_view id, const std::string& actor, std::siz
 std::string Uploads::bytes(std::string_view id, const std::string& actor) {
     const std::lock_guard lock(mutex_);
     drop_idle();
-    return find(id, actor).bytes;
+    const std::deque<char>& bytes = find(id, actor).bytes;
+    return {bytes.begin(), bytes.end()};
 }
 
 }  // namespace nebis::gateway::admin

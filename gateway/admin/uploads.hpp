@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <cstddef>
+#include <deque>
 #include <mutex>
 #include <string>
 #include <string_view>
@@ -20,7 +21,8 @@ public:
 
 private:
     struct Upload {
-        std::string id, actor, bytes;
+        std::string id, actor;
+        std::deque<char> bytes;  ///< A growing string would leave its old copies in the heaps of several threads.
         std::chrono::steady_clock::time_point used;
     };
 

@@ -31,6 +31,9 @@ Reconciliation::Reconciliation(Planner& planner, const Sheet& sheet, const std::
       statement_(statement),
       balancer_(planner, statement, explained) {
     anywhere_.reserve(max_file_bytes - sheet.others.budget_left.bytes);
+    std::size_t reference_bytes = 0;
+    for (const CsvRow& row : sheet.rows) reference_bytes += row.cell(identifying_.column).size();
+    references_.reserve(reference_bytes);
     // Short order numbers and amounts in cents look alike.
     const std::deque<RecordView>& records = planner.candidates.records();
     if (identity_of(identifying_.what, records) != Identity::unclear) return;
