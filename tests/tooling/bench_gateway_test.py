@@ -17,7 +17,7 @@ def bench(*arguments):
 
 class BenchGateway(unittest.TestCase):
     def test_it_prints_aims_and_only_a_count_has_a_fixed_bound(self):
-        result = bench("--only", "gateway-tls", "replay-to-nginx", "gateway-idle")
+        result = bench("--only", "gateway-tls", "replay-to-nginx,gateway-idle")
         for name in ("gateway-tls-to-nginx", "gateway-replay-to-nginx", "gateway-idle-connection"):
             self.assertRegex(result.stdout, rf"(?m)^aim {name} \S+ \S+ (met|open)$", result.stderr)
         self.assertEqual(re.findall(r"(?m)^bound (\S+)", result.stdout), ["gateway-idle-connection"])
