@@ -59,6 +59,8 @@ struct RowView {
     bool unwritten = false;   ///< UNKNOWN, its attempt marks its writes, and it has no mark
     bool completed = false;   ///< UNKNOWN, and the transaction that completes its request has marked it
 
+    /// Any begin can claim the key.
+    bool is_free() const noexcept { return !exists || expired || status == RecordStatus::fail; }
     bool is_decided_by_mark() const noexcept { return unwritten || completed; }
 };
 
@@ -163,6 +165,7 @@ struct Action {
     bool take_over_lease = false;  ///< begin
     bool take_over_unknown = false;
     bool lapse = false;
+    bool background = false;    ///< wait: the remaining steps are a precaution, and must not delay a shutdown
     std::uint64_t version = 0;  ///< finish, answer
     Millis until = 0;           ///< deadline of the action, or the end of the wait
     Millis retry_after = 0;

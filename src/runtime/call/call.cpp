@@ -410,6 +410,18 @@ Answer Call::take_answer() {
     return answer;
 }
 
+/// The call may now outlive a drain, so it must keep nothing of its caller's.
+void Call::continue_in_background() {
+    if (options_.executor) {  // otherwise `owned_` holds the blocking caller's answer
+        ctx_.request = nullptr;
+        runner_.set_handler(nullptr);
+        owned_ = std::monostate();
+    }
+    options_.take_job = nullptr;
+    step_.release_request();
+    finish_call();
+}
+
 void Call::finish_call() {
     if (ambiguous_) count_ambiguous_write(*ambiguous_);
     runner_.end_attempt();

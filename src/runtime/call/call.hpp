@@ -106,6 +106,7 @@ private:
     void end_with(Answer answer);
     void deliver(Answer answer);
     Answer take_answer();
+    void continue_in_background();
     void finish_call();
 
     /// Continues the loop with the result of `work`.

@@ -12,6 +12,7 @@ namespace nebis::runtime {
 // ---- the machine's waits
 
 Call::Next Call::wait(const Action& action) {
+    if (action.background) continue_in_background();
     const Deadline until = to_deadline(action.until);
     // Only a waiting duplicate watches the store. A pause between retries just runs out.
     const bool for_change = machine_.state_name() == "waiting";

@@ -9,8 +9,10 @@
 #include <chrono>
 #include <filesystem>
 #include <fstream>
+#include <memory>
 #include <random>
 #include <string>
+#include <thread>
 
 // What an engine makes of a database that refuses, is full, or is out of reach for one instance alone.
 namespace {
@@ -95,6 +97,54 @@ TEST_P(EngineFaults, faults_39_42_43_an_owner_that_only_the_database_is_cut_off_
     })) << "the same owner's late word settles it";
     EXPECT_EQ(paid, 1);
     EXPECT_EQ(again, 0);
+}
+
+/// While it lives, PostgreSQL's commits wait for a synchronous replica that does not exist.
+class MissingReplica {
+public:
+    explicit MissingReplica(const SqlServer& database) : admin_(database.session()) {
+        admin_->run("CREATE TABLE probe (n int)");
+        require("missing");
+        // The setting takes effect a moment after the reload.
+        prober_ = std::jthread([session = database.session()](const std::stop_token& stop) {
+            session->run("SET synchronous_commit = on");
+            while (!stop.stop_requested()) session->run("INSERT INTO probe VALUES (1)");
+        });
+        EXPECT_TRUE(eventually(
+            [&] { return admin_->run("SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'SyncRep'") != "0"; }));
+    }
+    ~MissingReplica() { require(""); }
+    MissingReplica(const MissingReplica&) = delete;
+    MissingReplica& operator=(const MissingReplica&) = delete;
+
+private:
+    void require(const std::string& replicas) {
+        admin_->run("ALTER SYSTEM SET synchronous_standby_names = '" + replicas + "'");
+        admin_->run("SELECT pg_reload_conf()");
+    }
+
+    std::unique_ptr<nebis::test::SqlSession> admin_;
+    std::jthread prober_;
+};
+
+TEST(SlowCommit, a_claim_that_waits_long_for_a_replica_does_not_hold_its_key) {
+    const auto database = SqlServer::start("postgres");
+    const RedisServer redis;
+    const nebis::test::Settings settings{.idempotent = "lock-expire-millis: 4000, budget-millis: 2000", .redis = false};
+    Instance one(*database, redis, settings), two(*database, redis, settings);
+    const Operation at_one = one.operation("order"), at_two = two.operation("order");
+    std::atomic<int> runs{0};
+    std::string key = "k";
+    {
+        const MissingReplica missing(*database);
+        // "In progress" means that the resent begin has met the first one, which waits in its commit.
+        ASSERT_TRUE(
+            eventually([&] { return one.run(at_one, key += "k", counting(runs)).outcome == Outcome::in_progress; }));
+        // The drain ends once the instance has looked for its claim in vain.
+        ASSERT_TRUE(one.engine().drain(std::chrono::seconds(60)));
+    }
+    EXPECT_TRUE(eventually([&] { return two.run(at_two, key, counting(runs)).response.status == 201; }));
+    EXPECT_EQ(runs, 1);
 }
 
 /// Nothing that a server could make smaller.

@@ -151,7 +151,7 @@ TEST(Begin, and_sent_again_with_the_same_owner_once) {
                        {begin_failed(true), "answer unavailable"},
                        {proceed(), "wait 2500"},
                        {timer(), "find", 2500},
-                       {nothing_found(), "done"}});
+                       {nothing_found(), "wait 7500 background"}});
     Script(bare).play({{start(), "begin lapse"},
                        {begin_failed(true), "find"},
                        {nothing_found(), "begin lapse"},
@@ -401,6 +401,28 @@ TEST(Finish, a_lost_begin_that_lands_after_a_clean_failure_is_given_back) {
         script.play({{find_failed(), "wait " + std::to_string(script.now() + (20 << i))}, {timer(), "find", 20 << i}});
     script.play({{find_failed(), "done"}});
     EXPECT_GE(script.now(), 2'500 + rules.record_for);
+}
+
+TEST(GiveBack, a_free_key_is_watched_because_a_lost_begin_may_still_commit) {
+    Rules rules = bare;
+    rules.record_for = 10'000;
+    RowView expired = row(Status::success, 3, false);
+    expired.expired = true;
+    for (const Event& free : {nothing_found(), found(row(Status::fail, 3, false)), found(expired)}) {
+        Script script(rules);
+        script.play({{start(), "begin lapse"},
+                     {begin_failed(true), "find"},
+                     {free, "begin lapse"},
+                     {busy(), "answer in_progress"},
+                     {proceed(), "wait 2500"},
+                     {timer(), "find", 2'500},
+                     {free, "wait 7500 background"},
+                     {timer(), "find", 5'000}});
+        Script committed = script, taken = script;
+        committed.play({{found(row(Status::unknown, 7, true)), "give_back FAIL v7"}, {applied(), "done"}});
+        taken.play({{found(live(9, false)), "done"}});
+        script.play({{free, "wait 12500 background"}, {timer(), "find", 5'000}, {free, "done"}});
+    }
 }
 
 }  // namespace

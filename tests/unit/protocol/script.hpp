@@ -68,7 +68,7 @@ inline std::string text(const Action& action) {
                    std::string(word(action.status)) + version;
         case Kind::reserve: return "reserve" + version;
         case Kind::ask: return "ask" + version;
-        case Kind::wait: return "wait " + std::to_string(action.until);
+        case Kind::wait: return "wait " + std::to_string(action.until) + (action.background ? " background" : "");
         case Kind::answer: {
             std::string line = "answer " + std::string(word(action.verdict));
             if (action.verdict == Verdict::fresh || action.verdict == Verdict::resolved)

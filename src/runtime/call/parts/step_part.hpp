@@ -34,6 +34,8 @@ public:
     void complete(FinishRequest& request) const noexcept;
     /// Tells the request how the step has ended.
     void report(const AttemptResult& result, Answer& answer) noexcept;
+    /// Lets the request end and free its memory while this call goes on.
+    void release_request() noexcept { parent_ = nullptr; }
 
 private:
     Answer replay_failure(const StepRun::Entry& entry) const;

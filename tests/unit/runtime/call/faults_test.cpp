@@ -55,6 +55,26 @@ TEST_F(Faults, a_lost_begin_is_sent_again_with_the_same_owner) {
     EXPECT_EQ(counting.count(), 1);
 }
 
+TEST_F(Faults, watching_for_a_lost_begin_delays_no_drain_and_keeps_nothing_alive) {
+    {
+        Engine e = engine(soon_told);
+        const Operation order = e.operation(policy_of("order")).value();
+        store->next("begin", Fault::lose, 2);
+        auto captured = std::make_shared<int>(201);
+        const std::weak_ptr<int> in_handler = captured;
+        Handler handler([status = std::move(captured)](const Request&, Execution&) {
+            return Response{*status, {}, {}, false};
+        });
+        std::promise<Answer> answered;
+        e.run_async(order, request_with("k"), std::move(handler), inline_executor(),
+                    [&](Answer answer) { answered.set_value(std::move(answer)); });
+        EXPECT_EQ(answered.get_future().get().outcome, Outcome::unavailable);
+        EXPECT_TRUE(e.drain(std::chrono::seconds(30)));
+        EXPECT_TRUE(in_handler.expired());
+    }
+    EXPECT_TRUE(eventually([&] { return store.use_count() == 1; }));
+}
+
 /// Somebody set it, or a replica took over that has another clock.
 TEST(StoreTime, a_store_clock_that_jumps_turns_nobody_away) {
     const fakes::VirtualClock clock;
