@@ -232,8 +232,8 @@ bool RequestMachine::worth_another_try(Millis now) const noexcept {
 
 /// A begin whose reply was lost may be applied after this request has ended. Once its deadline has passed, the record
 /// is read, and a claim that it created is given back. A version under which our handler ran is not changed.
-/// The deadline does not limit the begin's commit, which may wait for a disk or a replica. So a key that is still free
-/// is read again, for `record_for`.
+/// The deadline does not limit the begin's commit, which may wait for a disk or a replica. So if no claim of ours has
+/// appeared, a free key is read again for `record_for`.
 Action RequestMachine::orphan(const Event& event) {
     const RowView& row = event.row;
     if (event.kind == Event::Kind::find_failed) {
@@ -244,7 +244,7 @@ Action RequestMachine::orphan(const Event& event) {
         version_ = row.version;
         stray_ = false;
         return give_back(event.now);
-    } else if (row.is_free() && !row.ours && !ran_ && event.now - phase_started_ < rules_->record_for) {
+    } else if (row.is_free() && version_ == 0 && !ran_ && event.now - phase_started_ < rules_->record_for) {
         Action pause = wait(State::orphan_waiting, event.now + rules_->retry_max);
         pause.background = true;
         return pause;

@@ -199,7 +199,8 @@ std::array<std::uint64_t, 3> RequestMachine::digest(Millis now) const noexcept {
                         state_ == State::inside_disproving || state_ == State::giving_back ||
                         state_ == State::give_back_waiting || state_ == State::orphan_waiting ||
                         state_ == State::orphan_finding;
-    const std::uint64_t phase = ending ? since(phase_started_, rules_->finish_budget + rules_->record_for) : 0;
+    // The phase of `orphan_waiting` starts in the future, which must differ from a start at this moment.
+    const std::uint64_t phase = ending ? since(phase_started_ - 1, rules_->finish_budget + rules_->record_for + 1) : 0;
     const std::uint64_t wait = rules_->wait_for_answer ? left(wait_end_) & 0xFFF : 0;
     const std::uint64_t rest = wait_after_leave_ ? static_cast<std::uint64_t>(remaining_) & 0x3FF : 0;
     return {what | flags << 32, version_ << 32 ^ row_version_,
