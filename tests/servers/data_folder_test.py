@@ -23,7 +23,8 @@ class DataFolder(unittest.TestCase):
     def folder_of_redis(self, memory, *flags, free_gib=4):
         environment = {**os.environ, "TMPDIR": self.disk, "NEBIS_SERVERS_MEMORY": memory}
         command = [sys.executable, "-c", SERVERS.format(free_gib=free_gib), "up", "--json", *flags, "redis"]
-        with subprocess.Popen(command, cwd=TOOLS, env=environment, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as tool:
+        with subprocess.Popen(command, cwd=TOOLS, env=environment, stdin=subprocess.PIPE,
+                              stdout=subprocess.PIPE) as tool:
             pid = json.loads(tool.stdout.readline())["pid"]
             self.assertEqual(tool.stdout.readline(), b"ready\n")
             return str(Path(f"/proc/{pid}/cwd").readlink().parents[1])
