@@ -37,7 +37,7 @@ private:
 
 class MariadbServer : public Server {
 public:
-    /// A quick one forgets what it committed within the last second when it is killed.
+    /// A quick one may forget what it committed within the last second when it is killed.
     explicit MariadbServer(const std::string& kind = "mariadb", bool quick = true, bool clocks = false)
         : Server(kind, quick, clocks) {}
 

@@ -43,7 +43,8 @@ bool in_progress(const Result<BeginOutcome>& out) { return out && out->kind == K
 // `require-durable-commits: false` on a server that flushes later: what it forgets may run again, under a token that is
 // greater than the forgotten one.
 TEST(MysqlFaults, fault_31_what_a_server_that_flushes_later_forgets_runs_again_under_a_greater_token) {
-    MariadbServer own;
+    // On disk: MariaDB maps a log in /dev/shm into its memory, and then loses nothing when it is killed.
+    MariadbServer own("mariadb", /*quick=*/false);
     const Table table(own.options());
     ASSERT_TRUE(acquired(table.begin("kept")));
     ForeignMysql foreign(own.address());
