@@ -101,7 +101,8 @@ nebis_status nebis_leave_transaction(nebis_call* call) {
 
 nebis_status nebis_simulate_crash(nebis_call* call) {
     if (call && call->was_forked()) return api::forked();
-    const auto execution = call ? call->execution() : std::nullopt;
+    // After `nebis_finish_async`, the call belongs to the engine's threads, although it has no answer yet.
+    const auto execution = call && (!call->async || call->async->running()) ? call->execution() : std::nullopt;
     if (!execution) return api::misuse("nebis_simulate_crash: pass a call whose handler is running");
     return api::guarded([&] {
         const auto crashed = execution->state()->call->simulate_crash();

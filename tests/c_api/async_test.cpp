@@ -119,6 +119,17 @@ TEST_P(CAsync, each_step_makes_the_call_ready_once) {
     EXPECT_FALSE(loop.readable(0));
 }
 
+TEST_P(CAsync, no_crash_is_simulated_while_the_result_is_being_stored) {
+    const Program program = open();
+    const EventLoop loop;
+    const Call call = loop.ready(program.add(), "1");
+    finish_async(call.get(), result("paid"));
+    EXPECT_EQ(nebis_simulate_crash(call.get()), NEBIS_MISUSE);
+    ASSERT_EQ(loop.next(), call.get());
+    EXPECT_EQ(answer(call).outcome, NEBIS_OUTCOME_FRESH);
+    EXPECT_TRUE(answer(call).recorded);
+}
+
 TEST_P(CAsync, hundreds_of_waiting_duplicates_need_no_thread) {
     const Program program = open();
     auto* const pay = waiting(program);

@@ -19,6 +19,8 @@ public final class NativeCall implements AutoCloseable {
     /** The steps that are being claimed. They use the handle without the lock. */
     private int claimingSteps;
     private boolean closeWanted;
+    /** A non-blocking call has been given its result. Its answer arrives later, on another thread. */
+    private boolean hasResult;
 
     NativeCall(long handle) {
         this.handle = handle;
@@ -209,12 +211,15 @@ public final class NativeCall implements AutoCloseable {
     }
 
     void finishAsync(Result result) {
-        runLocked(() -> Native.finishAsync(handle(), result.pack()));
+        runLocked(() -> {
+            Native.finishAsync(handle(), result.pack());
+            hasResult = true;
+        });
     }
 
     void simulateCrash() {
         runLocked(() -> {
-            if (handle != 0 && answer() == null) {
+            if (handle != 0 && !hasResult && answer() == null) {
                 Blocking.run(() -> Native.simulateCrash(handle));
             }
         });

@@ -9,7 +9,7 @@ public final class SimulatedCrash {
 
     private SimulatedCrash() { }
 
-    /** Ends the call's lease and frees its lock, and writes no result. It ignores a call that has ended. */
+    /** Ends the call's lease and frees its lock, and writes no result. It ignores a call that has its result. */
     public static void kill(NativeCall call) {
         if (!AVAILABLE) {
             throw new IllegalStateException("a simulated crash needs the test dependency io.nebis:nebis-spring-test");

@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -28,6 +29,35 @@ class NativeEngineTest {
     @Test
     void noCrashIsSimulatedWithoutTheTestArtifact() {
         assertThatThrownBy(() -> SimulatedCrash.kill(null)).hasMessageContaining("nebis-spring-test");
+    }
+
+    @Test
+    void aCrashIgnoresACallWhoseAnswerIsStillInTheQueue() {
+        CompletableFuture<Void> queueStopped = new CompletableFuture<>();
+        CompletableFuture<Void> queueResumes = new CompletableFuture<>();
+        try (NativeEngine engine = open()) {
+            NativeOperation pay = engine.register("pay",
+                    List.of("own-key=test", "duplicate-handler=wait", "wait-millis=50s"));
+            try (AsyncCall call = pay.beginAsync(new Request().key("a"));
+                    NativeCall other = pay.begin(new Request().key("b"));
+                    AsyncCall duplicate = pay.beginAsync(new Request().key("b"))) {
+                call.claimed().join();
+                duplicate.claimed().thenRun(() -> {
+                    queueStopped.complete(null);
+                    queueResumes.join();
+                });
+                other.finish(Result.doneNotStored());
+                queueStopped.join();
+                CompletableFuture<Void> finished = call.finish(Result.doneNotStored());
+                try {
+                    call.call().simulateCrash();
+                } finally {
+                    queueResumes.complete(null);
+                }
+                finished.join();
+                assertThat(call.call().answer().outcome()).isEqualTo(Outcome.FRESH);
+            }
+        }
     }
 
     @Test
