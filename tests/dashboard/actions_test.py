@@ -5,6 +5,12 @@ import json
 from page_support import ENTER, ESCAPE, TAB, PageTest, basic, eventually, main
 
 MARKUP = "<img src=x onerror=alert(1)><script>alert(2)</script>"
+# The browser sends a dialog's close event with the next frame. This opens the next dialog before that.
+CLOSE_AND_REOPEN = """const [byEscape, done] = arguments;
+const old = document.querySelector("dialog");
+old.addEventListener("close", () => setTimeout(done));
+byEscape ? old.requestClose() : old.querySelector("footer button").click();
+queueMicrotask(() => document.activeElement.click());"""
 
 
 class Actions(PageTest):
@@ -229,6 +235,26 @@ class Actions(PageTest):
         self.find("h2", "Search results")
         self.press(TAB + "j" + ENTER)
         self.find("h1", "pay-1")
+
+    def test_a_dialog_stays_open_if_the_last_one_has_just_closed(self):
+        self.start_admin()
+        self.unknown("pay-1")
+        for by_escape in (True, False):
+            with self.subTest(by_escape=by_escape):
+                self.visit()
+                self.press("2")
+                self.click("tr button", "Did not happen")
+                self.find("dialog", "pay-1")
+                self.browser.call("POST", "/execute/async", {"script": CLOSE_AND_REOPEN, "args": [by_escape]})
+                self.assertEqual(self.count("dialog[open] [name=reason]:focus"), 1)
+
+    def test_a_cancelled_file_chooser_leaves_its_dialog_open(self):
+        self.start_admin()
+        self.visit()
+        self.press("?")
+        self.find("dialog", "Search records")
+        self.browser.script('document.querySelector("dialog *").dispatchEvent(new Event("cancel", {bubbles: true}))')
+        self.assertEqual(self.count("dialog[open]"), 1)
 
 
 if __name__ == "__main__":

@@ -21,12 +21,25 @@ export function Dialog({ title, wide, locked, onClose, children }: DialogProps) 
     return () => dialog?.close(); // returns the focus to where it was
   }, []);
 
+  /** Escape. The close event comes only with the next frame, when the user may have opened another dialog. */
+  function cancelled(event: Event) {
+    const isOwn = event.target === element.current; // a file chooser sends this event too
+    if (isOwn && !locked) onClose();
+  }
+
+  function closed() {
+    if (!element.current) return; // it is no longer mounted
+    if (locked) element.current.showModal();
+    else onClose();
+  }
+
   return (
     <dialog
       ref={element}
       aria-labelledby="dialog-title"
       class={wide ? "wide" : undefined}
-      onClose={locked ? () => element.current?.showModal() : onClose}
+      onCancel={cancelled}
+      onClose={closed}
     >
       <header>
         <h2 id="dialog-title">{title}</h2>
