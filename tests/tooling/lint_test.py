@@ -64,6 +64,49 @@ class Lint(unittest.TestCase):
         self.assertIn("In program line 2", output)
         self.assertIn("not a file of this repository", self.lint("shell", "missing.sh", exits=1))
 
+    def test_coverage_tables_name_existing_tests_and_cover_each_promise(self):
+        coverage = """Not shown yet: 2.
+
+| # | fault | shown by | gaps and stand-ins |
+| - | - | - | - |
+| 1 | A kill | [`Keys.AreStable`], `make torture` | |
+| 2 | A stall | not shown yet | |
+
+| a key runs again when | shown by |
+| - | - |
+| It dies. | `Keys.*` |
+
+| # | shown by |
+| - | - |
+| 1 | `hold`: `Keys.*`<br>`ask`: `sim.seeds` |
+
+| label | feature | folder | test |
+| - | - | - | - |
+| a | keys | `tests` | [keys](../tests/keys_test.cpp) |
+"""
+        self.repository({
+            "Makefile": "torture:\n",
+            "tests/CMakeLists.txt": "nebis_script_test(sim.seeds COMMAND true)\n",
+            "tests/keys_test.cpp": "TEST(Keys, AreStable) {}\n",
+            "docs/guarantees.md": "| entry point | a key runs again when |\n| - | - |\n| all | It [dies](a.md). |\n\n"
+                                  "| # | failure | `hold` / `ask` |\n| - | - | - |\n| 1 | A kill | once |\n",
+            "proof/coverage.md": coverage,
+        })
+        self.lint("coverage", exits=0)
+        for right, wrong, error in (("AreStable", "AreGone", "'Keys.AreGone' is no file"),
+                                    ("make torture", "make gone", "no target 'gone'"),
+                                    ("not shown yet", "", "names no test"),
+                                    ("yet: 2", "yet: 1", "exactly these faults: 2"),
+                                    ("| 2 | A stall", "| 3 | A stall", "without a gap"),
+                                    ("It dies.", "It hangs.", "needs a row for: It dies."),
+                                    ("<br>`ask`: ", ", ", "no test is named for the mode ask"),
+                                    ("`hold`: ", "hold, wait: ", "there is no mode wait"),
+                                    ("`tests`", "`gone`", "the folder 'gone' does not exist"),
+                                    ("| a | keys ", "| a ", "has 3 cells")):
+            with self.subTest(wrong):
+                (self.root / "proof/coverage.md").write_text(coverage.replace(right, wrong))
+                self.assertIn(error, self.lint("coverage", exits=1))
+
 
 if __name__ == "__main__":
     unittest.main()
