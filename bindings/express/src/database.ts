@@ -16,6 +16,7 @@ interface Probe {
 
 const probes = new AsyncLocalStorage<Probe>();
 const lastConnected = new Map<string, Client>();
+const ownPasswords = new WeakSet<object>();
 const placeOf = ({ host, port, database }: Client) => JSON.stringify([host, port, database]);
 const loginOf = (client: Client) => placeOf(client) + String(client.user);
 const observer: Observer = {
@@ -29,6 +30,7 @@ const observer: Observer = {
     if (probe) probe.pool = pool;
   },
   onConnect(client) {
+    if (ownPasswords.has(Object(client.password) as object)) return; // the middleware's client has no password to copy
     if (lastConnected.has(loginOf(client))) lastConnected.set(loginOf(client), client);
   },
 };
@@ -52,7 +54,9 @@ function settingsOf(client: Client, pool?: Pool): ClientConfig {
   const { connectionParameters } = client as Client & { connectionParameters: ClientConfig };
   lastConnected.set(loginOf(client), client);
   // The application may get a new token for each connection.
-  return { ...connectionParameters, password: () => lastConnected.get(loginOf(client))?.password ?? "" };
+  const password = () => lastConnected.get(loginOf(client))?.password ?? "";
+  ownPasswords.add(password);
+  return { ...connectionParameters, password };
 }
 
 /** The application's database, with a few connections that its requests cannot use up. */
