@@ -230,7 +230,7 @@ test-systems:  ## Run the README's commands in a clean Debian 12 and 13 (needs r
 	tools/test-systems $(ARGS)
 
 test-package: deps package test-image  ## Install, run, upgrade and purge the packages in a clean Debian 12 (needs root; ARGS=windows-x86_64: a jar for that platform)
-	NEBIS_PACKAGE_ARGS='$(ARGS)' tools/servers run postgres -- tests/packaging/clean_root_test.py build/packages
+	NEBIS_PACKAGE_ARGS='$(ARGS)' tools/servers run --strict postgres -- tests/packaging/clean_root_test.py build/packages
 
 test-image: deps package  ## Build the container image with buildah, and run the Compose and Kubernetes files in it (needs root)
 	@tools/deps image

@@ -17,18 +17,17 @@ foreach(program IN ITEMS charge server orders)
     set_target_properties(${program} PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)  # a reader has none
 endforeach()
 
-set(server_cache "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
 if(TARGET Drogon::Drogon)
     add_subdirectory(drogon)
     nebis_script_test(example.drogon COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/drogon/run" $<TARGET_FILE:drogon_orders> --kills 2
-                      LABELS integration TIMEOUT 600 ENVIRONMENT "${server_cache}")
+                      LABELS integration TIMEOUT 600)
 endif()
 if(NEBIS_HAS_LIBRARIES)
     add_subdirectory(httplib)
     nebis_script_test(example.httplib
-        COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run postgres -- "${CMAKE_CURRENT_SOURCE_DIR}/httplib/check"
+        COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run --strict postgres -- "${CMAKE_CURRENT_SOURCE_DIR}/httplib/check"
                 $<TARGET_FILE:httplib_orders>
-        LABELS integration TIMEOUT 120 ENVIRONMENT "${server_cache}")
+        LABELS integration TIMEOUT 120)
 endif()
 
 add_subdirectory(01_wrap_a_function)
@@ -52,8 +51,8 @@ if(NEBIS_WITH_COAP)
 endif()
 
 nebis_script_test(example.tutorial
-    COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run postgres -- "${CMAKE_CURRENT_SOURCE_DIR}/tutorial/check"
+    COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run --strict postgres -- "${CMAKE_CURRENT_SOURCE_DIR}/tutorial/check"
             $<TARGET_FILE_DIR:charge>
     NEEDS server orders nebis
-    LABELS integration TIMEOUT 120 ENVIRONMENT "${server_cache}")
+    LABELS integration TIMEOUT 120)
 nebis_script_test(example.snippets COMMAND "${Nebis_SOURCE_DIR}/tools/snippets" LABELS golden TIER 1)

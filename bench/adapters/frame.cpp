@@ -100,9 +100,9 @@ int measure(int argc, char** argv, const Adapter& adapter) try {
               sizes);
     const test::Server redis("redis"), postgres("postgres");
     print_row(adapter, "Redis, PostgreSQL",
-              "lock: {driver: redis, address: '" + redis.address() +
+              "lock: {driver: redis, username: nebis-lock, password: lock-secret, address: '" + redis.address() +
                   "'}, datasources: {primary: {driver: postgres, create-schema: true, database: postgres, username: "
-                  "app, address: '" +
+                  "app, password: app-secret, address: '" +
                   postgres.address() + "'}}",
               sizes);
     return 0;

@@ -67,7 +67,7 @@ void compare_on_sqlite(Sizes sizes) {
 
 void compare_on_postgres(Sizes sizes) {
     const test::Server server("postgres");
-    const std::string url = "postgresql://app@" + server.address() + "/postgres";
+    const std::string url = "postgresql://app:app-secret@" + server.address() + "/postgres";
     const std::shared_ptr<PGconn> connection(PQconnectdb(url.c_str()), PQfinish);
     const auto check = [&](PGresult* result) {
         const bool ok = PQresultStatus(result) == PGRES_COMMAND_OK;

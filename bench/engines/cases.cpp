@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cases.hpp"
 
+#include "support/servers.hpp"
+
 namespace nebis::bench {
 
 std::span<const Case> cases() {
+    test::use_lenient_servers("the peers and the floors send no password");
     static constexpr Case all[] = {
         {"request-cost", "time, rate, commits and bytes of a request, on Redis and PostgreSQL and on SQLite",
          request_cost},

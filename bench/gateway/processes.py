@@ -93,6 +93,7 @@ def serving(command: list[str], port: int, folder: Path) -> Iterator[Server]:
 @contextlib.contextmanager
 def redis_and_postgres(root: Path) -> Iterator[dict[str, str]]:
     """Yields the addresses of both servers by name. They end when the standard input of tools/servers closes."""
+    # Lenient servers: the peers send no password.
     command = [str(root / "tools/servers"), "up", "redis", "postgres"]
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as tool:
         addresses: dict[str, str] = {}

@@ -153,6 +153,7 @@ void records_in_postgres(Context& context) {
 }  // namespace
 
 std::span<const Case> cases() {
+    test::use_lenient_servers("the peers and the floors send no password");
     static constexpr std::array all{
         Case{"sqlite", "lists and searches in SQLite, 500,000 and 5 million records", records_in_sqlite},
         Case{"postgres", "the same in PostgreSQL", records_in_postgres},

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// cpp-httplib, libpqxx and SOCI. The program calls each operation twice. PGHOST, PGPORT and PGUSER name the database.
+// cpp-httplib, libpqxx and SOCI. The program calls each operation twice. libpq's PG… variables name the database.
 #include <nebis/httplib.hpp>
 #include <nebis/pqxx.hpp>
 #include <nebis/soci.hpp>

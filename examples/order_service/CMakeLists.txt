@@ -18,8 +18,8 @@ add_library(nebis_order_service STATIC service.cpp settings.cpp order.cpp sqlite
 target_include_directories(nebis_order_service SYSTEM PRIVATE "${NEBIS_MARIADB_INCLUDE}")
 target_include_directories(nebis_order_service PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}")
 target_link_libraries(nebis_order_service PRIVATE nebis_flags CLI11::CLI11
-                                          Nebis::mysql Nebis::postgres Nebis::redis mariadb PostgreSQL::PostgreSQL
-                                          PUBLIC nebis_order_call Nebis::core Nebis::http Nebis::sqlite Nebis::local)
+                                          Nebis::mysql Nebis::postgres mariadb PostgreSQL::PostgreSQL
+                                          PUBLIC nebis_order_call Nebis::core Nebis::http Nebis::sqlite Nebis::local Nebis::redis)
 nebis_program(nebis-order-service SOURCES main.cpp LINK nebis_order_service)
 
 nebis_program(nebis-flaky-bank SOURCES bank/main.cpp bank/ledger.cpp LINK Boost::json CLI11::CLI11 Threads::Threads)

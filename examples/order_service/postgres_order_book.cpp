@@ -32,10 +32,12 @@ std::int64_t number(const Answer& answer, int row, int column) { return std::sto
 
 class PostgresOrderBook final : public OrderBook {
 public:
-    PostgresOrderBook(const std::string& address, const std::string& username)
-        : db_(nebis::postgres::Options{.addresses = {address}, .username = username, .create_schema = true}),
+    PostgresOrderBook(const std::string& address, const std::string& username, const std::string& password)
+        : db_(nebis::postgres::Options{
+              .addresses = {address}, .username = username, .password = password, .create_schema = true}),
           address_(address),
-          username_(username) {
+          username_(username),
+          password_(password) {
         ask(connection().get(),
             "CREATE TABLE IF NOT EXISTS orders (id bigserial PRIMARY KEY, item text NOT NULL, quantity int NOT NULL, "
             "note text NOT NULL, fencing_token bigint NOT NULL, placed_at timestamptz NOT NULL DEFAULT now())");
@@ -75,22 +77,29 @@ private:
     std::unique_ptr<PGconn, void (*)(PGconn*)> connection() const {
         const auto colon = address_.rfind(':');
         const std::string host = address_.substr(0, colon), port = address_.substr(colon + 1);
-        const std::array names{"host", "port", "user", "dbname", "connect_timeout", static_cast<const char*>(nullptr)};
-        const std::array values{host.c_str(), port.c_str(), username_.c_str(),
-                                "postgres",   "2",          static_cast<const char*>(nullptr)};
+        const std::array names{
+            "host", "port", "user", "password", "dbname", "connect_timeout", static_cast<const char*>(nullptr)};
+        const std::array values{host.c_str(),
+                                port.c_str(),
+                                username_.c_str(),
+                                password_.c_str(),
+                                "postgres",
+                                "2",
+                                static_cast<const char*>(nullptr)};
         std::unique_ptr<PGconn, void (*)(PGconn*)> made(PQconnectdbParams(names.data(), values.data(), 0), PQfinish);
         if (PQstatus(made.get()) != CONNECTION_OK) throw std::runtime_error(PQerrorMessage(made.get()));
         return made;
     }
 
     nebis::postgres::Database db_;
-    std::string address_, username_;
+    std::string address_, username_, password_;
 };
 
 }  // namespace
 
-std::unique_ptr<OrderBook> postgres_order_book(const std::string& address, const std::string& username) {
-    return std::make_unique<PostgresOrderBook>(address, username);
+std::unique_ptr<OrderBook> postgres_order_book(const std::string& address, const std::string& username,
+                                               const std::string& password) {
+    return std::make_unique<PostgresOrderBook>(address, username, password);
 }
 
 }  // namespace shop

@@ -28,7 +28,7 @@ std::string read_file(const std::string& path) {
 
 std::unique_ptr<OrderBook> open_order_book(const Settings& settings) {
     if (settings.order_book) return settings.order_book();
-    if (settings.store == "postgres") return postgres_order_book(settings.db, "app");
+    if (settings.store == "postgres") return postgres_order_book(settings.db, "app", "app-secret");
     if (settings.store == "mysql") return mysql_order_book(settings.db, "app", "app-secret");
     return sqlite_order_book(settings.db);
 }
@@ -39,6 +39,8 @@ std::shared_ptr<nebis::Gate> open_gate(const Settings& settings) {
     if (settings.redis.empty()) return nebis::local::gate();
     using nebis::redis::Topology;
     nebis::redis::Options redis{.addresses = settings.redis, .master_name = settings.redis_master};
+    redis.credentials = settings.redis_login;
+    redis.sentinel_credentials = settings.sentinel_login;
     if (settings.redis_topology == "sentinel") redis.topology = Topology::sentinel;
     if (settings.redis_topology == "cluster") redis.topology = Topology::cluster;
     return nebis::redis::gate(redis).value();

@@ -4,6 +4,7 @@
 #include "order.hpp"
 
 #include <nebis/engine.hpp>
+#include <nebis/redis_options.hpp>
 
 #include <functional>
 #include <memory>
@@ -22,6 +23,7 @@ struct Settings {
     std::vector<std::string> redis;         ///< what stands in front of it; empty: nothing but this process
     std::string redis_topology = "single";  ///< single, sentinel, cluster
     std::string redis_master = "mymaster";  ///< what the Sentinels call their master
+    nebis::redis::Credentials redis_login, sentinel_login;
     std::string bank = "127.0.0.1:8081";
     std::string config;             ///< YAML file; empty: the defaults
     std::vector<std::string> sets;  ///< `a.b=c`, stronger than file and environment

@@ -32,6 +32,11 @@ Settings parse(int argc, char** argv) {
         ->check(CLI::IsMember({"single", "sentinel", "cluster"}))
         ->capture_default_str();
     app.add_option("--redis-master", settings.redis_master, "what Sentinels call their master")->capture_default_str();
+    app.add_option("--redis-user", settings.redis_login.username, "the user of that Redis");
+    app.add_option("--redis-password", settings.redis_login.password, "its password")->envname("REDIS_PASSWORD");
+    app.add_option("--sentinel-user", settings.sentinel_login.username, "the user of the Sentinels");
+    app.add_option("--sentinel-password", settings.sentinel_login.password, "its password")
+        ->envname("SENTINEL_PASSWORD");
     app.add_option("--bank", settings.bank, "where nebis-flaky-bank listens")->capture_default_str();
     app.add_option("--config", settings.config, "YAML file with the settings of Nebis")->check(CLI::ExistingFile);
     app.add_option("--set", settings.sets, "one setting, as key=value; may be repeated");

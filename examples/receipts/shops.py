@@ -21,11 +21,12 @@ class Shops:
         self.stack, self.folder, self.form, self.secret = stack, folder, form, secrets.token_hex(32)
         self.servers = stack.enter_context(Servers("postgres"))
         for framework in FRAMEWORKS:
-            self.sql("postgres", f"CREATE DATABASE {framework}")
+            subprocess.check_call(["psql", "-Xq", self.url("postgres", "admin"), "-c",
+                                   f"CREATE DATABASE {framework} OWNER app"])
             self.sql(framework, SCHEMA)
 
-    def url(self, database: str) -> str:
-        return f"postgres://admin@{HOST}:{self.servers.port('postgres')}/{database}"
+    def url(self, database: str, user: str = "app") -> str:
+        return f"postgres://{user}:{user}-secret@{HOST}:{self.servers.port('postgres')}/{database}"
 
     def sql(self, database: str, text: str) -> list[list[str]]:
         output = subprocess.check_output(["psql", "-XqAt", self.url(database), "-c", text], text=True)
@@ -38,8 +39,9 @@ class Shops:
 
     def start(self, framework: str, workers: int) -> Instance:
         port = reserve_port(self.stack)
-        command = ["env", f"NEBIS_RECEIPTS_SECRET={self.secret}", f"PGHOST={HOST}", "PGUSER=admin",
-                   f"PGPORT={self.servers.port('postgres')}", f"PGDATABASE={framework}", f"FORM={self.form}"]
+        command = ["env", f"NEBIS_RECEIPTS_SECRET={self.secret}", f"PGHOST={HOST}", "PGUSER=app",
+                   "PGPASSWORD=app-secret", f"PGPORT={self.servers.port('postgres')}", f"PGDATABASE={framework}",
+                   f"FORM={self.form}"]
         if framework == "django":
             command += [*PYTHON, "-m", "gunicorn", "--preload", "--no-control-socket", f"--workers={workers}",
                         "--timeout=300", "--graceful-timeout=3", f"--bind={HOST}:{port}", f"--pythonpath={HERE}",

@@ -16,7 +16,7 @@ public:
     explicit PostgresTable(const std::string& address) : connection_(nullptr, PQfinish) {
         const auto colon = address.rfind(':');
         connection_.reset(PQconnectdb(("host=" + address.substr(0, colon) + " port=" + address.substr(colon + 1) +
-                                       " user=app dbname=postgres connect_timeout=5")
+                                       " user=app password=app-secret dbname=postgres connect_timeout=5")
                                           .c_str()));
         if (PQstatus(connection_.get()) != CONNECTION_OK) throw std::runtime_error(PQerrorMessage(connection_.get()));
         run("SET client_min_messages = warning");

@@ -76,6 +76,7 @@ public:
             parts.store = store_;
             redis::Options with;
             with.addresses = {redis};
+            with.credentials = test::redis_lock_user();
             parts.gate = redis::gate(with).value();
             parts.configuration = "nebis: {idempotent: {local-cache-millis: 0}}";
             parts.options.use_environment = false;
@@ -209,6 +210,7 @@ protected:
         }
         redis::Options options;
         options.addresses = {redis_.address()};
+        options.credentials = test::redis_admin();
         lock_ = redis_lock(options);
     }
 

@@ -123,9 +123,10 @@ std::vector<std::string> Engines::settings() const {
     else if (documents_)
         all.push_back(source + "url=" + where_);
     else
-        all.insert(all.end(), {source + "address=" + where_, source + "username=app"});
+        all.insert(all.end(), {source + "address=" + where_, source + "username=app", source + "password=app-secret"});
     if (redis_)
-        all.insert(all.end(), {"lock.driver=redis", "lock.address=127.0.0.1:" + std::to_string(redis_->ports().at(0))});
+        all.insert(all.end(), {"lock.driver=redis", "lock.username=nebis-lock", "lock.password=lock-secret",
+                               "lock.address=127.0.0.1:" + std::to_string(redis_->ports().at(0))});
     return all;
 }
 

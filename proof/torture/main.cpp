@@ -225,6 +225,8 @@ int main(int argc, char** argv) {
     if (short_run) options.cycles = 30;
     options.trial.chaos.services.newest_defaults = options.upgrade_from.empty();
     if (!options.upgrade_from.empty())
+        nebis::test::use_lenient_servers("an earlier release's service sends no password");
+    if (!options.upgrade_from.empty())
         options.cycles =
             static_cast<int>(nebis::torture::upgrade_stages(options).size()) * nebis::torture::cycles_per_round;
     if (options.cycles == 0) options.cycles = trial.store == "sqlite" && !gateway ? 500 : 200;

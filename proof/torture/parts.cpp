@@ -17,7 +17,9 @@ namespace {
 
 std::shared_ptr<Store> open_records(const std::string& where) {
     const auto equals = where.find('=');
-    if (equals == std::string::npos) return redis::store({.servers = {.addresses = {where}}}).value();
+    if (equals == std::string::npos)
+        return redis::store({.servers = {.addresses = {where}, .credentials = {"nebis-store", "store-secret", {}}}})
+            .value();
     const DriverSettings settings{.data_source = "primary", .values = {{"url", where.substr(equals + 1)}}};
     auto store = standard_drivers().stores.at(where.substr(0, equals))(settings).value();
     // The servers may still be electing a primary.

@@ -33,7 +33,7 @@ public:
     PostgresWitness(const std::string& address, bool with_orders) : with_orders_(with_orders) {
         const auto colon = address.rfind(':');
         where_ = "host=" + address.substr(0, colon) + " port=" + address.substr(colon + 1) +
-                 " user=app dbname=postgres connect_timeout=5";
+                 " user=app password=app-secret dbname=postgres connect_timeout=5";
         std::string columns, values;
         for (const std::string age : {"OLD", "NEW"})
             for (const std::string column : witnessed) {

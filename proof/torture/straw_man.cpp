@@ -37,6 +37,7 @@ std::unique_ptr<strawman::IdempotentLock> lock_behind(const std::string& gate, s
         if (!member.ends_with("-primary") && !member.ends_with("-replica"))
             options.addresses.push_back(server->address(member));
     options.master_name = "nebis";
+    options.credentials.password = options.sentinel_credentials.password = "admin-secret";
     if (gate == "redis-sentinel") options.topology = redis::Topology::sentinel;
     if (gate == "redis-cluster") options.topology = redis::Topology::cluster;
     return strawman::redis_lock(options);

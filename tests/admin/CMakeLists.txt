@@ -11,16 +11,16 @@ if(TARGET nebis)
 endif()
 if(TARGET nebis)
     nebis_script_test(admin.commands
-        COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run postgres redis -- "${CMAKE_CURRENT_SOURCE_DIR}/commands_test.py"
+        COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run --strict postgres redis -- "${CMAKE_CURRENT_SOURCE_DIR}/commands_test.py"
                 $<TARGET_FILE:nebis>
-        LABELS integration TIMEOUT 600 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1 "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
+        LABELS integration TIMEOUT 600 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
     nebis_script_test(admin.helm
-        COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run postgres -- "${CMAKE_CURRENT_SOURCE_DIR}/helm_test.py" $<TARGET_FILE:nebis>
+        COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run --strict postgres -- "${CMAKE_CURRENT_SOURCE_DIR}/helm_test.py" $<TARGET_FILE:nebis>
         LABELS integration TIMEOUT 600 TIER 2
-        ENVIRONMENT PYTHONDONTWRITEBYTECODE=1 "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
+        ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
     nebis_script_test(admin.secrets
-        COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run postgres -- "${CMAKE_CURRENT_SOURCE_DIR}/secrets_test.py" $<TARGET_FILE:nebis>
-        LABELS integration TIMEOUT 600 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1 "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
+        COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run --strict postgres -- "${CMAKE_CURRENT_SOURCE_DIR}/secrets_test.py" $<TARGET_FILE:nebis>
+        LABELS integration TIMEOUT 600 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
 endif()
 nebis_test(bulk_test SOURCES bulk_test.cpp reconciliation_test.cpp balance_test.cpp server_errors_test.cpp
            LINK rapidcheck Nebis::starter Nebis::core LABELS integration)

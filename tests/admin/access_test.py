@@ -193,7 +193,7 @@ class Proxy(AdminTest):
     def test_base_path(self):
         for written in ("/ops/nebis", "ops/nebis/"):
             api = self.start_admin({"base_path": written})
-            self.assertIn(f"dashboard on http://127.0.0.1:{api.port}/ops/nebis/\n", self.gateway.log())
+            self.assert_logged(f"dashboard on http://127.0.0.1:{api.port}/ops/nebis/\n")
             self.assertEqual([api.send("GET", path).get("Location") for path in ("/", "/ops/nebis")],
                              ["./ops/nebis/", "./nebis/"])
             page = api.send("GET", "/ops/nebis/")

@@ -57,7 +57,8 @@ class Client:
                          {"version": record["version"], "reason": "checked", **members})
 
     def find(self, key):
-        [record] = self.post("records/search", {"text": key}).json()["records"]
+        """Waits for the record, because its search entries are written in the background."""
+        [record] = eventually(lambda: self.post("records/search", {"text": key}).json()["records"], f"the key {key}")
         return record
 
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What all subcommands share, and what `selftest` leaves. Run it under `tools/servers run postgres redis`."""
+"""What all subcommands share, and what `selftest` leaves. Run it under `tools/servers run --strict postgres redis`."""
 import json
 import os
 import re
@@ -16,7 +16,8 @@ from pathlib import Path
 from admin_support import NEBIS, AdminTest, eventually, main
 from postgres_login import sql
 
-REDIS = {"driver": "redis", "address": os.environ["NEBIS_TEST_REDIS"]}
+REDIS = {"driver": "redis", "address": os.environ["NEBIS_TEST_REDIS"], "username": "nebis-lock",
+         "password": "lock-secret"}
 PATIENT = "--set budget-millis=30s lock-expire-millis=60s"
 INIT = {"init gateway", "init spring", "init cpp"}
 WITHOUT_CONFIGURATION = {"completion", "conformance", "config schema"} | INIT
@@ -44,8 +45,8 @@ CALLS = {
     "reseal": ("--set=seal.keys.first.secret=" + "s" * 32, None),
     "selftest": (PATIENT, None),
     "split": ("--operation=default", "has 1 table,"),
-    "v1 clean": (f"--set=lock.url=redis://{REDIS['address']}", None),
-    "v1 scan": (f"--set=lock.url=redis://{REDIS['address']}", None),
+    "v1 clean": (f"--set=lock.url=redis://nebis-v1:v1-secret@{REDIS['address']}", None),
+    "v1 scan": (f"--set=lock.url=redis://nebis-v1:v1-secret@{REDIS['address']}", None),
 }
 
 
@@ -133,7 +134,8 @@ class CommonFlags(CommandTest):
 
 class Selftest(CommandTest):
     def redis(self, *command):
-        return self.run_program("redis-cli", "-u", f"redis://{REDIS['address']}", *command).stdout.split()
+        url = f"redis://default:admin-secret@{REDIS['address']}"
+        return self.run_program("redis-cli", "-u", url, *command).stdout.split()
 
     def passes_quietly(self, checks):
         result = self.nebis("selftest", *PATIENT.split())
@@ -141,7 +143,8 @@ class Selftest(CommandTest):
         self.assertEqual([line.split()[-1] for line in result.stdout.splitlines()], ["ok"] * checks)
 
     def test_it_leaves_no_row(self):
-        source = {"url": f"postgres://app@{os.environ['NEBIS_TEST_POSTGRES']}/postgres", "create_schema": True}
+        source = {"url": f"postgres://app:app-secret@{os.environ['NEBIS_TEST_POSTGRES']}/postgres",
+                  "create_schema": True}
         self.configure(top={"defaults": "0.4", "service": "shop", "datasources": {"primary": source}, "lock": REDIS,
                             "key_prefix": "lock:", "canary": {"enabled": True}})
         self.passes_quietly(40)

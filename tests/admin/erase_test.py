@@ -36,7 +36,8 @@ class Erase(StoresTest):
         port = {name: address.split(":")[1] for name, address in self.addresses.items()}
         mysql = self.run_program("sh", "-c", 'mariadb "$@" | cat -v', "-", "--no-defaults", "-h127.0.0.1", "-uapp",
                                  "-P" + port["mariadb"], "-papp-secret", "-e", everything, "app")
-        redis = self.run_program("redis-cli", "--no-raw", "-p", port["redis"], "EVAL", REDIS_VALUES, "0")
+        redis = self.run_program("redis-cli", "--no-raw", "-a", "admin-secret", "-p", port["redis"], "EVAL",
+                                 REDIS_VALUES, "0")
         return {"sqlite": self.sqlite_text(), "postgres": self.psql("SET bytea_output = escape;" + everything),
                 "mysql": mysql.stdout, "redis": redis.stdout,
                 "files": str([file.read_bytes() for file in (self.folder / "spill").iterdir()])}

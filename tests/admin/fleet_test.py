@@ -9,14 +9,14 @@ from admin_support import ROOT, AdminTest, eventually, main
 class Fleet(AdminTest):
     def setUp(self):
         super().setUp()
-        self.servers = self.spawn([ROOT / "tools/servers", "up", "postgres", "redis"], text=True,
+        self.servers = self.spawn([ROOT / "tools/servers", "up", "--strict", "postgres", "redis"], text=True,
                                   stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         addresses = {}
         while (line := self.servers.stdout.readline()) != "ready\n":
             name, addresses[name], _ = line.split()
-        top = {"datasources": {"primary": {"url": f"postgres://app@{addresses['postgres']}/postgres",
+        top = {"datasources": {"primary": {"url": f"postgres://app:app-secret@{addresses['postgres']}/postgres",
                                            "create_schema": True}},
-               "lock": {"driver": "redis", "address": addresses["redis"]}}
+               "lock": {"url": f"redis://nebis-lock:lock-secret@{addresses['redis']}"}}
         self.first_api, self.first = self.start_admin(top=top), self.gateway
         self.second_api, self.second = self.start_admin(top=top), self.gateway
 

@@ -8,7 +8,7 @@ from stores_support import SEAL, SQLITE, StoresTest
 
 class OnMongoDB(StoresTest):
     def start_mongodb(self) -> str:
-        self.servers = self.spawn([ROOT / "tools/servers", "up", "mongodb-tls"], text=True,
+        self.servers = self.spawn([ROOT / "tools/servers", "up", "--strict", "mongodb-tls"], text=True,
                                   stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         _, address, _, ca = self.servers.stdout.readline().split()
         self.assertEqual(self.servers.stdout.readline(), "ready\n")

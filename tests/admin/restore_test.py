@@ -23,7 +23,7 @@ class Restores(StoresTest):
                                         "FILE": str(self.folder / "backup")}
 
     def new_server(self, kind):
-        servers = self.spawn([ROOT / "tools/servers", "up", kind], text=True, stdin=subprocess.PIPE,
+        servers = self.spawn([ROOT / "tools/servers", "up", "--strict", kind], text=True, stdin=subprocess.PIPE,
                              stdout=subprocess.PIPE)
         [address] = [line.split()[1] for line in iter(servers.stdout.readline, "ready\n")]
         return address
@@ -81,8 +81,8 @@ class Restores(StoresTest):
 
     def test_postgres(self):
         def point_at(address):
-            self.variables["URL"] = f"postgres://admin@{address}/postgres"
-            return {"url": f"postgres://app@{address}/postgres"}
+            self.variables["URL"] = f"postgres://admin:admin-secret@{address}/postgres"
+            return {"url": f"postgres://app:app-secret@{address}/postgres"}
         self.move("PostgreSQL", "postgres", point_at)
 
     def test_mariadb(self):
@@ -117,14 +117,14 @@ class Restores(StoresTest):
     def test_redis(self):
         back_up, restore = self.steps("Redis")
         address, port = self.new_server("redis"), free_port()
-        self.variables["URL"] = f"redis://{address}"
-        self.fill({"url": self.variables["URL"]})
+        self.variables["URL"] = f"redis://default:admin-secret@{address}"
+        self.fill({"url": f"redis://nebis-store:store-secret@{address}"})
         self.shell(back_up)
         self.gateway.stop()
         (self.folder / "data").mkdir()
         (self.folder / "redis.conf").write_text(f"bind 127.0.0.1\nport {port}\ndir data\nlogfile log\nsave ''\n"
-                                                "appendonly yes\nappendfsync always\n")
-        self.variables |= {"URL": f"redis://127.0.0.1:{port}", "DIR": "data"}
+                                                "appendonly yes\nappendfsync always\nrequirepass admin-secret\n")
+        self.variables |= {"URL": f"redis://default:admin-secret@127.0.0.1:{port}", "DIR": "data"}
         [start] = re.findall("(?m)^(redis-server .*) &$", restore)
         before, after = restore.split(f"{start} &")
         self.shell(before)
@@ -133,7 +133,8 @@ class Restores(StoresTest):
         redis.kill()
         redis.wait()
         self.spawn(["redis-server", "redis.conf"])
-        eventually(lambda: self.run_program("redis-cli", "-p", str(port), "ping").stdout == "PONG\n", "Redis")
+        ping = ["redis-cli", "-u", self.variables["URL"], "ping"]
+        eventually(lambda: self.run_program(*ping).stdout == "PONG\n", "Redis")
         self.assert_restored({"url": self.variables["URL"]})
 
     def test_a_backup_is_added_to_a_store_that_has_started_empty(self):

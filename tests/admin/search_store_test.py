@@ -38,7 +38,7 @@ def rest(address: str, method: str, target: str, body: bytes | None = None) -> t
 
 class SearchTest(StoresTest):
     def start_nodes(self, kind: str) -> None:
-        self.servers = self.spawn([ROOT / "tools/servers", "up", kind], text=True, stdin=subprocess.PIPE,
+        self.servers = self.spawn([ROOT / "tools/servers", "up", "--strict", kind], text=True, stdin=subprocess.PIPE,
                                   stdout=subprocess.PIPE)
         self.addresses = dict(line.split()[:2] for line in iter(self.servers.stdout.readline, "ready\n"))
         self.address = next(iter(self.addresses.values()))

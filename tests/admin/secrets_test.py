@@ -1,5 +1,8 @@
 #!/usr/bin/python3
-"""Password files, `gateway --test`, and the shipped configurations. Run it under `tools/servers run postgres`."""
+"""Password files, `gateway --test`, and the shipped configurations.
+
+Run it under `tools/servers run --strict postgres`.
+"""
 import json
 import os
 import pwd

@@ -105,7 +105,7 @@ class Steps(Checkouts, StoresTest):
             list(pool.map(self.resumes_on, configs))
 
     def test_a_killed_request_resumes_on_document_stores(self):
-        servers = self.spawn([ROOT / "tools/servers", "up", "mongodb-tls", "opensearch"], text=True,
+        servers = self.spawn([ROOT / "tools/servers", "up", "--strict", "mongodb-tls", "opensearch"], text=True,
                              stdin=subprocess.PIPE,
                              stdout=subprocess.PIPE)
         started = {name: rest for name, *rest in map(str.split, iter(servers.stdout.readline, "ready\n"))}

@@ -15,13 +15,13 @@ SEAL: Settings = {"keys": {"k1": {"secret": "0123456789abcdefghijklmnopqrstuvwxy
 class StoresTest(AdminTest):
     def start_servers(self) -> None:
         """Sets the data sources `postgres`, `mysql` and `redis`. Redis has only the documented rights."""
-        self.servers = self.spawn([ROOT / "tools/servers", "up", "postgres", "mariadb", "redis"], text=True,
+        self.servers = self.spawn([ROOT / "tools/servers", "up", "--strict", "postgres", "mariadb", "redis"], text=True,
                                   stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         self.addresses: dict[str, str] = {}
         while (line := self.servers.stdout.readline()) != "ready\n":
             name, self.addresses[name], _ = line.split()
         sql = {"create_schema": True, "archive": True}
-        self.postgres = {"url": f"postgres://app@{self.addresses['postgres']}/postgres", **sql}
+        self.postgres = {"url": f"postgres://app:app-secret@{self.addresses['postgres']}/postgres", **sql}
         self.mysql = {"url": f"mysql://app:app-secret@{self.addresses['mariadb']}/app", **sql}
         redis = {"driver": "redis", "address": self.addresses["redis"]}
         self.redis = redis | {"username": "nebis-store", "password": "store-secret"}
@@ -44,8 +44,15 @@ class StoresTest(AdminTest):
         return (self.folder / "nebis.yaml").rename(self.folder / f"{name}.yaml").name
 
     def send(self, key: str, user: str = "user-1", tenant: str = "north") -> Any:
-        return self.post(key, json.dumps({"note": f"body-{key}"}).encode(), target=f"/pay/path-{key}",
-                         headers={"X-Forwarded-User": user, "X-Org": tenant})
+        """Returns once the response is in the store, so that a command may read it there."""
+        def post() -> Any:
+            return self.post(key, json.dumps({"note": f"body-{key}"}).encode(), target=f"/pay/path-{key}",
+                             headers={"X-Forwarded-User": user, "X-Org": tenant})
+
+        response = post()
+        if response.status == 201 and response.get("Idempotency-Status") == "not-recorded":
+            eventually(lambda: post().get("Idempotency-Replayed"), "the gateway to store its response")
+        return response
 
     def send_unknown(self, key: str, user: str = "user-1") -> None:
         handler, self.service.handler = self.service.handler, lambda connection, _: connection.close()

@@ -29,7 +29,7 @@ class GatewaySenders(GatewayTest):
         cases = self.run_program(sys.executable, Path(__file__).resolve().with_name("sender_cases.py"),
                                  str(self.gateway.port))
         self.assertEqual(cases.returncode, 0, cases.stderr)
-        self.assertIn("belongs to another sender", self.gateway.log())
+        self.assert_logged("belongs to another sender")
 
     def test_a_restart_keeps_the_binding_and_a_listed_name_is_not_compared(self):
         settings = {"store": "sqlite", "top": {"http": {"unbound_names": ["X-Try"]}},

@@ -17,7 +17,7 @@ protected:
         program_.emplace(
             "lock-expire-millis: 60000\n  budget-millis: 20000\n  table-name: claims\n  defaults: '0.4'\n  scope: "
             "public",
-            server_.either("{url: 'postgres://app@" + address + "/postgres'",
+            server_.either("{url: 'postgres://app:app-secret@" + address + "/postgres'",
                            "{url: 'mysql://nebis:app-secret@" + address + "/app', require-durable-commits: false") +
                 ", create-schema: true, connect-timeout-millis: 10000}");
         const std::string dialect = "sql-dialect=" + (server_.is_mysql() ? "mysql" : GetParam());

@@ -36,7 +36,7 @@ protected:
 
     std::string store() const {
         const std::string& address = server_.server().address();
-        return server_.either("{url: 'postgres://app@" + address + "/postgres'",
+        return server_.either("{url: 'postgres://app:app-secret@" + address + "/postgres'",
                               "{url: 'mysql://nebis:app-secret@" + address + "/app', require-durable-commits: false") +
                ", create-schema: true, connect-timeout-millis: 10000}";
     }

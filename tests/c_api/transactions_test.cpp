@@ -27,7 +27,7 @@ protected:
             session_ = server.session();
             const std::string& address = server.server().address();
             store =
-                server.either("{url: 'postgres://app@" + address + "/postgres'",
+                server.either("{url: 'postgres://app:app-secret@" + address + "/postgres'",
                               "{url: 'mysql://nebis:app-secret@" + address + "/app', require-durable-commits: false") +
                 ", create-schema: true, connect-timeout-millis: 10000}";
         }

@@ -23,7 +23,7 @@ function(nebis_compat_test release part)
     nebis_script_test(compat.${release}.${part}
         COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/run" $<TARGET_FILE_DIR:nebis> ${release} ${part}
         NEEDS ${compat_users} nebis_c
-        LABELS integration TIMEOUT 180 ENVIRONMENT "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
+        LABELS integration TIMEOUT 180)
 endfunction()
 
 if(NEBIS_BUILD_APPS)

@@ -83,7 +83,8 @@ class InstalledExamples(WithPrefix):
 
     def test_httplib(self):
         self.build_example("httplib", options=f"-DCMAKE_PREFIX_PATH='{self.prefix}'")
-        self.shell(f"'{ROOT}/tools/servers' run postgres -- '{ROOT}/examples/httplib/check' out/httplib_orders")
+        self.shell(f"'{ROOT}/tools/servers' run --strict postgres -- "
+                   f"'{ROOT}/examples/httplib/check' out/httplib_orders")
 
 
 class Installed(WithPrefix):

@@ -23,8 +23,8 @@ if(TARGET nebis)
                           LABELS integration TIMEOUT 600 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1 TIER 2)
     endforeach()
     nebis_script_test(gateway.init
-        COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run postgres redis -- "${CMAKE_CURRENT_SOURCE_DIR}/init_test.py" $<TARGET_FILE:nebis>
-        LABELS integration TIMEOUT 300 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1 "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
+        COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run --strict postgres redis -- "${CMAKE_CURRENT_SOURCE_DIR}/init_test.py" $<TARGET_FILE:nebis>
+        LABELS integration TIMEOUT 300 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
     nebis_script_test(gateway.deploy_long COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/deploy_test.py" $<TARGET_FILE:nebis>
                       LABELS integration long TIMEOUT 1800 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1 RESTARTS=20)
     # The fixture's defaults are the newest. These files hold for the oldest too.

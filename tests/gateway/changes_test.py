@@ -59,7 +59,7 @@ class Routes(ChangeTest):
         self.configure(store="sqlite", routes={"pay": bound("/orders")})
         self.assertTrue(self.gateway.reload())
         self.assert_old_records_answer()
-        self.assertIn("some requests of this route are no longer protected", self.gateway.log())
+        self.assert_logged("some requests of this route are no longer protected")
         second = self.assert_fresh(self.post("new"))
 
         self.restart(store="sqlite", routes={"charge": bound("/{anything}")})
@@ -103,7 +103,7 @@ class Routes(ChangeTest):
     def test_a_move_to_another_key_rule_is_refused_until_it_is_accepted(self):
         self.configure(store="sqlite", routes={"pay": route("/orders"), "refund": route("/refunds")})
         self.assertFalse(self.gateway.reload())
-        self.assertIn("nebis config accept 'pay'", self.gateway.log())
+        self.assert_logged("nebis config accept 'pay'")
         self.assert_old_records_answer()
         self.assertIn("would accept: the records of 'default'", self.nebis("config", "accept", "pay", "--dry-run"))
         self.assertFalse(self.gateway.reload())
@@ -116,7 +116,7 @@ class Routes(ChangeTest):
         self.gateway.stop()
         self.refused_start(store="sqlite", top=NEW, routes={"pay": route("/orders")})
         self.start(store="sqlite", top=OLDEST, routes={"pay": route("/orders")})
-        self.assertIn(HIDDEN, self.gateway.log())
+        self.assert_logged(HIDDEN)
 
     def test_a_start_is_refused_while_the_notes_cannot_be_read(self):
         def alter_notes(change):
@@ -227,15 +227,17 @@ class OnServers(ChangeTest):
     @classmethod
     def setUpClass(cls):
         servers = cls.enterClassContext(subprocess.Popen(
-            [HERE.parents[1] / "tools/servers", "up", "postgres", "mariadb", "redis"], text=True,
+            [HERE.parents[1] / "tools/servers", "up", "--strict", "postgres", "mariadb", "redis"], text=True,
             stdin=subprocess.PIPE, stdout=subprocess.PIPE))
         cls.addClassCleanup(servers.terminate)
         cls.addresses = {}
         while (line := servers.stdout.readline()) != "ready\n":
             name, cls.addresses[name], _ = line.split()
-        cls.redis = {"driver": "redis", "address": cls.addresses["redis"]}
+        cls.redis = {"driver": "redis", "address": cls.addresses["redis"], "username": "nebis-both",
+                     "password": "both-secret"}
         cls.sources = {
-            "postgres": {"url": f"postgres://app@{cls.addresses['postgres']}/postgres", "create_schema": True},
+            "postgres": {"url": f"postgres://app:app-secret@{cls.addresses['postgres']}/postgres",
+                         "create_schema": True},
             "mariadb": {"url": f"mysql://app@{cls.addresses['mariadb']}/app", "password": "app-secret",
                         "create_schema": True},
             "redis": cls.redis}
@@ -245,7 +247,8 @@ class OnServers(ChangeTest):
 
     def redis_keys(self, pattern):
         host, port = self.addresses["redis"].split(":")
-        return self.run_program("redis-cli", "-h", host, "-p", port, "keys", pattern).stdout.split()
+        return self.run_program("redis-cli", "-h", host, "-p", port, "-a", "admin-secret", "keys",
+                                pattern).stdout.split()
 
     def assert_separate(self, first_top, second_top, cached=lambda: True):
         """Two services get the same request, and each must run it once."""
@@ -278,7 +281,8 @@ class OnServers(ChangeTest):
                 top = self.top(store, table_name="unnamed")
                 self.start(top=top)
                 self.assertNotIn(SHARED, self.start(top=top).log())
-                self.assertIn(SHARED, self.start(top=top, upstream=self.serve().url).log())
+                self.start(top=top, upstream=self.serve().url)
+                self.assert_logged(SHARED)
 
     def test_a_cached_response_belongs_to_its_table(self):
         for store in "postgres", "mariadb":

@@ -3,12 +3,11 @@ import contextlib
 import http.client
 import json
 import os
-import re
 import subprocess
 import tempfile
 from pathlib import Path
 
-from support import ENVIRONMENT, eventually
+from support import ENVIRONMENT, eventually, free_port
 from wire import PATIENCE
 
 FLAGS = ["--headless", "--disable-gpu", "--disable-quic", "--disable-dev-shm-usage", "--no-first-run",
@@ -46,20 +45,20 @@ class Chromium:
 
 
 def start_driver(stack, folder):
-    """Returns its port, or None if it has ended: it picks a free IPv6 port, and exits if that is taken in IPv4."""
-    log = folder / "chromedriver.log"
-    driver = stack.enter_context(subprocess.Popen(["chromedriver", "--port=0"], env=ENVIRONMENT | {"HOME": str(folder)},
-                                                  stdout=stack.enter_context(log.open("wb"))))
+    """Returns its port."""
+    log, port = folder / "chromedriver.log", free_port()
+    driver = stack.enter_context(subprocess.Popen(
+        ["chromedriver", f"--port={port}"], env=ENVIRONMENT | {"HOME": str(folder)},
+        stdout=stack.enter_context(log.open("wb"))))
     stack.callback(driver.terminate)
-    started = re.compile(r"successfully on port (\d+)\.")
-    eventually(lambda: started.search(log.read_text()) or driver.poll() is not None, "chromedriver")
-    return int(started.search(log.read_text())[1]) if driver.poll() is None else None
+    eventually(lambda: "started successfully" in log.read_text(), "chromedriver")
+    return port
 
 
 @contextlib.contextmanager
 def start_chromium():
     with contextlib.ExitStack() as stack:
         folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="nebis-web-", ignore_cleanup_errors=True)))
-        browser = Chromium(eventually(lambda: start_driver(stack, folder), "a port for chromedriver"), folder)
+        browser = Chromium(start_driver(stack, folder), folder)
         stack.callback(browser.call, "DELETE", "")
         yield browser

@@ -52,11 +52,12 @@ class Fields(GatewayTest):
         self.assertEqual((asked["key"], asked["caller"], asked["path"]), ("k1", ADA, "/orders/SO-9/pay"))
 
     def test_filters_on_every_store(self) -> None:
-        servers = self.spawn([Path(__file__).resolve().parents[2] / "tools/servers", "up", "postgres", "mariadb",
-                              "redis"], text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        servers = self.spawn([Path(__file__).resolve().parents[2] / "tools/servers", "up", "--strict", "postgres",
+                              "mariadb", "redis"], text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         at = dict(line.split()[:2] for line in iter(servers.stdout.readline, "ready\n"))
-        for url in ("sqlite:records.db", f"postgres://app@{at['postgres']}/postgres",
-                    f"mysql://nebis:app-secret@{at['mariadb']}/app", f"redis://{at['redis']}"):
+        for url in ("sqlite:records.db", f"postgres://app:app-secret@{at['postgres']}/postgres",
+                    f"mysql://nebis:app-secret@{at['mariadb']}/app",
+                    f"redis://nebis-store:store-secret@{at['redis']}"):
             for table, seal in (("plain", {}), ("sealed", SEAL)):
                 with self.subTest(url=url, table=table):
                     source = {"url": url, **({"require_durable_commits": False} if "mysql" in url else {})}
@@ -125,7 +126,7 @@ class Fields(GatewayTest):
         for expression, valid in (("#bdy.order", False), ("#body.order", True)):
             self.configure(routes={"pay": route(business_fields={"order": expression})}, store="sqlite")
             self.assertEqual(self.gateway.reload(), valid)
-        self.assertIn("did you mean #body", self.gateway.log())
+        self.assert_logged("did you mean #body")
         self.post(body=b'{"order": 12345678901234567890}')
         self.assertEqual(self.keys("list", "--field", "order=12345678901234567890"), ["k1"])
 

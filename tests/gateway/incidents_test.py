@@ -90,11 +90,12 @@ class Incidents(GatewayTest):
         self.assertEqual([entry["result"] for entry in self.json("audit", "--limit", "1000")], ["done"] * 500)
 
     def test_a_bad_release_is_purged_with_one_wait(self):
-        servers = self.spawn([HERE.parents[1] / "tools/servers", "up", "postgres", "redis"], text=True,
+        servers = self.spawn([HERE.parents[1] / "tools/servers", "up", "--strict", "postgres", "redis"], text=True,
                              stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         address = dict(line.split()[:2] for line in iter(servers.stdout.readline, "ready\n"))
-        source = {"url": f"postgres://app@{address['postgres']}/postgres", "create_schema": True}
-        self.start_shop({"datasources": {"primary": source}, "lock": {"driver": "redis", "address": address["redis"]}})
+        source = {"url": f"postgres://app:app-secret@{address['postgres']}/postgres", "create_schema": True}
+        lock = {"url": f"redis://nebis-lock:lock-secret@{address['redis']}"}
+        self.start_shop({"datasources": {"primary": source}, "lock": lock})
         good = self.pay(range(10))
         self.answer(500, {"error": "bug"})
         self.pay(range(10, 260))

@@ -9,6 +9,8 @@ from support import ENVIRONMENT, HERE, NEBIS, GatewayTest, main
 from wire import PATIENCE
 
 PROPERTIES = "src/main/resources/application.properties"
+POSTGRES = f"postgres://app:app-secret@{os.environ['NEBIS_TEST_POSTGRES']}/postgres"
+REDIS = f"redis://nebis-store:store-secret@{os.environ['NEBIS_TEST_REDIS']}"
 
 
 class Init(GatewayTest):
@@ -18,8 +20,7 @@ class Init(GatewayTest):
         return result.stdout + result.stderr
 
     def test_the_printed_command_protects_the_service(self):
-        stores = [[], ["--store", f"postgres://app@{os.environ['NEBIS_TEST_POSTGRES']}/postgres"],
-                  ["--store", f"redis://{os.environ['NEBIS_TEST_REDIS']}"], ["--store", "jdbc:sqlite:${FILE}"]]
+        stores = [[], ["--store", POSTGRES], ["--store", REDIS], ["--store", "jdbc:sqlite:${FILE}"]]
         for store in stores:
             command = self.init("gateway", "--upstream", self.service.url, *store).splitlines()[-1].split()
             self.launch(*command[2:], "--listen", "127.0.0.1:0", environment={"FILE": "other.db"})
@@ -31,8 +32,7 @@ class Init(GatewayTest):
 
     def test_receipts_decide_and_hold_on_each_store(self):
         shop = self.service.handler = Shop()
-        for store in (f"postgres://app@{os.environ['NEBIS_TEST_POSTGRES']}/postgres",
-                      f"redis://{os.environ['NEBIS_TEST_REDIS']}"):
+        for store in POSTGRES, REDIS:
             printed = self.init("gateway", "--upstream", self.service.url, "--store", store, "--receipts", "/orders")
             self.assertIn("NEBIS_RECEIPTS_SECRET", printed)
             self.launch("--config", "nebis.yaml", "--listen", "127.0.0.1:0", "--set", "table-name=with_receipts",

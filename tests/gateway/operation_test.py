@@ -144,7 +144,7 @@ class Reloading(GatewayTest):
             with self.subTest(changed):
                 self.assertFalse(self.change(routes={"orders": changed}))
                 self.assert_replay(self.post(), first)
-        self.assertIn("accept-key-rule", self.gateway.log())
+        self.assert_logged("accept-key-rule")
 
     def test_setting_that_needs_a_restart(self):
         self.start()

@@ -92,11 +92,11 @@ class Tls(GatewayTest):
 class StoreDown(GatewayTest):
     def setUp(self) -> None:
         super().setUp()
-        self.servers = self.spawn([HERE.parents[1] / "tools/servers", "up", "postgres"], text=True,
+        self.servers = self.spawn([HERE.parents[1] / "tools/servers", "up", "--strict", "postgres"], text=True,
                                   stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         address = self.servers.stdout.readline().split()[1]
         self.assertEqual(self.servers.stdout.readline(), "ready\n")
-        self.sources = {"primary": {"url": f"postgres://app@{address}/postgres", "create_schema": True},
+        self.sources = {"primary": {"url": f"postgres://app:app-secret@{address}/postgres", "create_schema": True},
                         "other": {"driver": "sqlite", "path": "other.db", "create_schema": True}}
 
     def postgres(self, command: str) -> None:

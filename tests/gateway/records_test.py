@@ -96,7 +96,7 @@ class Records(GatewayTest):
         found = eventually(lambda: json.loads(self.run_program(
             NEBIS, "records", "find", problem["instance"], "-o", "json").stdout), "the search entry")
         self.assertEqual([record["cause"]["kind"] for record in found], ["lost-owner"])
-        self.assertIn(f'"key_hash":"{found[0]["id"]}"', self.gateway.log())
+        self.assert_logged(f'"key_hash":"{found[0]["id"]}"')
 
     def test_control_characters_do_not_reach_the_terminal(self):
         record = self.lose()

@@ -23,7 +23,7 @@ class RouteChecks(GatewayTest):
         self.start(routes=UPLOADS, top=OLDEST)
         self.post()
         eventually(lambda: "with an idempotency key matched no route" in self.gateway.log(), "the warning")
-        self.assertIn("no route is protected", self.gateway.log())
+        self.assert_logged("no route is protected")
 
     def test_an_unprotected_put_with_a_key_is_logged(self) -> None:
         self.start(routes=UPLOADS, top=NEW)

@@ -176,7 +176,7 @@ class OtherSenders(WebhookTest):
             self.assertEqual(self.gateway.metric("nebis_gateway_differing_deliveries_total"), count)
             self.assertEqual([first.get("Nebis-Delivery"), replay.get("Nebis-Delivery")], [None, None])
         eventually(lambda: "its query differs" in self.gateway.log(), "the log")
-        self.assertIn("the key rule is too wide", self.gateway.log())
+        self.assert_logged("the key rule is too wide")
 
     def test_a_signature_of_the_body_before_or_after_compression(self):
         self.start_sender({"provider": "hmac", "header": "Signature"}, key_expression="#request.id",

@@ -1,4 +1,5 @@
 """Starts `nebis gateway` in front of a scripted service. Each test file takes the path of `nebis` as its argument."""
+import contextlib
 import json
 import os
 import random
@@ -15,6 +16,7 @@ from collections.abc import Iterable
 from pathlib import Path
 
 from wire import PATIENCE, Connection, Service, pairs, request
+from wire import free_port as free_port
 
 NEBIS = os.path.abspath(sys.argv[1])
 HERE = Path(__file__).resolve().parent
@@ -56,16 +58,22 @@ def eventually(condition, what):
     return result
 
 
-def free_port():
-    with socket.create_server(("127.0.0.1", 0)) as sock:
-        return sock.getsockname()[1]
-
-
 def dashed(value):
     """Replaces `_` with `-` in the keys of nested dictionaries, so that settings can be keyword arguments."""
     if not isinstance(value, dict):
         return value
     return {key.replace("_", "-"): dashed(item) for key, item in value.items()}
+
+
+def with_patience(settings):
+    """Gives a store on a busy machine more time. A test about a limit sets it, and then keeps its own value."""
+    settings = dashed(settings)
+    if all(source.get("driver") == "memory" for source in settings["datasources"].values()):
+        return settings
+    patient = {"limits": {"start-timeout-millis": "60s"} | settings.get("limits", {})}
+    if "lock-expire-millis" not in settings:
+        patient["budget-millis"] = settings.get("budget-millis", "9s")  # it must be shorter than the lease
+    return settings | patient
 
 
 def route(paths="/orders", caller="public", **settings):
@@ -169,7 +177,8 @@ class GatewayTest(unittest.TestCase):
                     "gateway": gateway, **(top or {})}
         if settings["defaults"] is None:
             del settings["defaults"]
-        (self.folder / "nebis.yaml").write_text(json.dumps({"nebis": {"idempotent": dashed(settings)}}, indent=2))
+        text = json.dumps({"nebis": {"idempotent": with_patience(settings)}}, indent=2)
+        (self.folder / "nebis.yaml").write_text(text)
 
     def launch(self, *arguments, environment=None):
         self.gateway = Gateway(self.folder, arguments, environment)
@@ -245,6 +254,12 @@ class GatewayTest(unittest.TestCase):
 
     def assert_problem(self, response, status, word):
         self.assertEqual((response.status, response.problem), (status, word), response)
+
+    def assert_logged(self, text):
+        """Waits for the text, because the engine writes its log on another thread."""
+        with contextlib.suppress(AssertionError):
+            eventually(lambda: text in self.gateway.log(), text)
+        self.assertIn(text, self.gateway.log())
 
     def assert_runs(self, count):
         self.assertEqual(self.service.runs, count, self.service.requests[:5])

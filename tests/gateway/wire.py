@@ -3,7 +3,12 @@ import contextlib
 import json
 import socket
 import struct
+import sys
 import threading
+from pathlib import Path
+
+sys.path.append(str(Path(__file__).resolve().parents[2] / "tools"))
+from ports import free_port
 
 PATIENCE = 30  # seconds; only a failing test waits this long
 
@@ -168,21 +173,6 @@ class Connection:
         return self.send(head("HTTP/1.1 200 OK", fields))
 
 
-SERVICE_PORTS = set()
-
-
-def bind_service(port):
-    """Port 0 gives one that no earlier service had, because a gateway knows a service's records by its address."""
-    while True:
-        listener = socket.socket()
-        listener.bind(("127.0.0.1", port))
-        bound = listener.getsockname()[1]
-        if port or bound not in SERVICE_PORTS:
-            SERVICE_PORTS.add(bound)
-            return listener
-        listener.close()
-
-
 class Service:
     """Records every request and passes it to `handler(connection, request)`, on one thread for each connection.
 
@@ -194,8 +184,9 @@ class Service:
         self.reads_body = True  # False: the handler gets the request after its head
         self.idle_seconds = None  # closes a connection that is idle for this long
         self.requests, self.connections, self.lock, self.tls = [], [], threading.Lock(), tls
-        self.listener = bind_service(port)
-        self.port = self.listener.getsockname()[1]
+        self.port = port or free_port()  # never an earlier service's: a gateway knows its records by the address
+        self.listener = socket.socket()
+        self.listener.bind(("127.0.0.1", self.port))
         self.url = f"http{'s' if tls else ''}://127.0.0.1:{self.port}"
         if listening:
             self.listen()

@@ -16,7 +16,6 @@ set_target_properties(library_values_test httplib_server newer_httplib_server dr
                       PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
 
 nebis_script_test(libraries.servers
-    COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run postgres mariadb --
+    COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run --strict postgres mariadb --
             "${CMAKE_CURRENT_SOURCE_DIR}/servers_test.py" $<TARGET_FILE_DIR:nebis>
-    NEEDS httplib_server newer_httplib_server drogon_server LABELS integration TIMEOUT 900
-    ENVIRONMENT "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
+    NEEDS httplib_server newer_httplib_server drogon_server LABELS integration TIMEOUT 900)

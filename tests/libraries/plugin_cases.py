@@ -30,7 +30,7 @@ class PluginCases:
     @classmethod
     def launch(cls, stack, settings=None, connections=1, config=None, **sections):
         client = {"rdbms": "postgresql", "host": HOST, "port": cls.db.port, "dbname": cls.db.name, "user": "app",
-                  "number_of_connections": connections}
+                  "passwd": "app-secret", "number_of_connections": connections}
         clients = [client, client | {"name": "fast", "is_fast": True, "number_of_connections": 1}]
         plugins = [{"name": "nebis::drogon::Plugin", "config": config or {}}]
         (cls.folder / "config.json").write_text(json.dumps({"db_clients": clients, "plugins": plugins} | sections))

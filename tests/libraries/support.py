@@ -23,14 +23,14 @@ Answer = collections.namedtuple("Answer", "status headers body")
 
 class Postgres:
     port = int(os.environ["NEBIS_TEST_POSTGRES"].rpartition(":")[2])
-    source = {"driver": "postgres", "address": f"{HOST}:{port}", "username": "app"}
+    source = {"driver": "postgres", "address": f"{HOST}:{port}", "username": "app", "password": "app-secret"}
 
     def __init__(self):
         self.name = "postgres"
         name = "d" + uuid.uuid4().hex
         self.sql(f"CREATE DATABASE {name} OWNER app")
         self.name = name
-        self.url = f"host={HOST} port={self.port} dbname={name} user=app application_name=shop"
+        self.url = f"host={HOST} port={self.port} dbname={name} user=app password=app-secret application_name=shop"
         self.sql("SET ROLE app; CREATE TABLE accounts (id int PRIMARY KEY); INSERT INTO accounts VALUES (1);"
                  "CREATE TABLE paid (id text, account int REFERENCES accounts INITIALLY DEFERRED);"
                  "CREATE SCHEMA tenant; CREATE TABLE notes (id text, level text);"
@@ -41,7 +41,7 @@ class Postgres:
                  "FOR EACH ROW EXECUTE FUNCTION note()")
 
     def sql(self, text):
-        command = ["psql", "-XqAt", f"-h{HOST}", f"-p{self.port}", "-Uadmin", self.name, "-c", text]
+        command = ["psql", "-XqAt", f"postgres://admin:admin-secret@{HOST}:{self.port}/{self.name}", "-c", text]
         return subprocess.check_output(command, text=True).split()
 
     def cut_transactions(self):

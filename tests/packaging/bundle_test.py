@@ -1,5 +1,8 @@
 #!/usr/bin/env python3
-"""tools/bundle on libnebis.so, whose path is the argument. Run it under `tools/servers run postgres mariadb`."""
+"""tools/bundle on libnebis.so, whose path is the argument.
+
+Run it under `tools/servers run --strict postgres mariadb`.
+"""
 import json
 import os
 import re
@@ -57,8 +60,9 @@ class Bundle(unittest.TestCase):
 
     def test_reaches_the_sql_servers(self):
         for name, source in {"POSTGRES": {"driver": "postgres", "database": "postgres"},
-                             "MARIADB": {"driver": "mysql", "database": "app", "password": "app-secret"}}.items():
-            source |= {"address": os.environ[f"NEBIS_TEST_{name}"], "username": "app", "create-schema": True}
+                             "MARIADB": {"driver": "mysql", "database": "app"}}.items():
+            source |= {"address": os.environ[f"NEBIS_TEST_{name}"], "username": "app", "password": "app-secret",
+                       "create-schema": True}
             mapped = self.host(configuration(source)).stdout
             self.assertNotIn("libmariadb3/plugin", mapped)
 

@@ -156,7 +156,7 @@ class CleanRoot(unittest.TestCase):
         run("jlink", "--add-modules", "java.base", "--output", self.root / "java")
         run("javac", "-Xlint:all,-classfile", "-Werror", "-cp", jar, "-d", self.root / "classes",
             HERE / "OpenEngine.java")
-        postgres = f"url=postgres://app@{os.environ['NEBIS_TEST_POSTGRES']}/postgres"
+        postgres = f"url=postgres://app:app-secret@{os.environ['NEBIS_TEST_POSTGRES']}/postgres"
         for sets in "", f"datasources.primary.{postgres} datasources.primary.create-schema=true":
             output = self.shell(f"/java/bin/java -cp /classes:/packages/{jar.name} OpenEngine {sets}")
             self.assertIn('"ready":true', output)

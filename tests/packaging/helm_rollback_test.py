@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Upgrades and rolls back the chart with Helm 3 and Helm 4, on a Kubernetes API server without nodes.
 
-Usage: tools/servers run etcd -- helm_rollback_test.py [-k NAME]
+Usage: tools/servers run --strict etcd -- helm_rollback_test.py [-k NAME]
 """
 import contextlib
 import http.client

@@ -229,5 +229,6 @@ if __name__ == "__main__":
         clean_root_test.setUpModule()
         os.environ["NEBIS_TEST_ISOLATED"] = "1"
         os.execvp("unshare", ["unshare", "--net", "--mount", "sh", "-ec", 'ip link set lo up; exec "$@"', "sh",
+                              # Lenient servers: the shipped Compose file has a Redis without a login.
                               SOURCE / "tools/servers", "run", "postgres", "redis", "--", sys.executable, *sys.argv])
     unittest.main(argv=[sys.argv[0], *sys.argv[2:]])

@@ -52,11 +52,12 @@ def connection_properties():
     url = {"postgres": "postgresql://{}/postgres", "mariadb": "mariadb://{}/app"}[OPTIONS.database]
     return ["--spring.datasource.url=jdbc:" + url.format(os.environ[f"NEBIS_TEST_{OPTIONS.database.upper()}"]),
             "--spring.datasource.username=app", "--spring.datasource.password=app-secret",
-            f"--spring.data.redis.url=redis://{os.environ['NEBIS_TEST_REDIS']}"]
+            f"--spring.data.redis.url=redis://nebis-lock:lock-secret@{os.environ['NEBIS_TEST_REDIS']}"]
 
 
 def redis(*command):
-    return subprocess.check_output(["redis-cli", "-u", f"redis://{os.environ['NEBIS_TEST_REDIS']}", *command]).strip()
+    url = f"redis://default:admin-secret@{os.environ['NEBIS_TEST_REDIS']}"
+    return subprocess.check_output(["redis-cli", "--no-auth-warning", "-u", url, *command]).strip()
 
 
 class Instance:

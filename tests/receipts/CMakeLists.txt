@@ -1,4 +1,4 @@
-set(environment PYTHONDONTWRITEBYTECODE=1 "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
+set(environment PYTHONDONTWRITEBYTECODE=1)
 
 nebis_script_test(receipts.middleware
     COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/run" -k Postgres -k Sqlite -k Mariadb -k Express5 -k Go -k Versions

@@ -71,7 +71,7 @@ class Postgres(Cases, support.Package, support.OnPostgres):
     @classmethod
     def command(cls):
         port, name = support.postgres_database()
-        return django(database("postgresql", name, PORT=port, USER="admin"))
+        return django(database("postgresql", name, PORT=port, USER="app", PASSWORD="app-secret"))
 
     def test_a_caught_error_of_raw_sql_keeps_the_response(self):
         self.assert_response(self.post(then="caught", status=409), 409, "committed")
@@ -94,8 +94,8 @@ class Mysql(Cases, support.Package):
 
     @classmethod
     def command(cls):
-        return django(database("mysql", "app", PORT=support.server(cls.server).port(cls.server), USER="admin",
-                               PASSWORD="admin-secret", OPTIONS={"isolation_level": cls.isolation}))
+        return django(database("mysql", "app", PORT=support.server(cls.server).port(cls.server), USER="app",
+                               PASSWORD="app-secret", OPTIONS={"isolation_level": cls.isolation}))
 
     def test_the_implicit_commit_of_ddl_is_reported(self):
         self.assertEqual(self.post(then="sql", sql="CREATE TABLE report (n int)").status, 500)

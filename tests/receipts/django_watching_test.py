@@ -10,7 +10,7 @@ def django(engine, name, server="wsgi", atomic=False, **settings):
 
 def on_postgres(**settings):
     port, name = support.postgres_database()
-    return django("postgresql", name, PORT=port, USER="admin", **settings)
+    return django("postgresql", name, PORT=port, USER="app", PASSWORD="app-secret", **settings)
 
 
 class Cases:
@@ -80,8 +80,8 @@ class WatchedDjangoOnMaria(Cases, support.Watching):
     @classmethod
     def command(cls):
         port = support.server(cls.server).port(cls.server)
-        support.stage.Mariadb(port).rows("CREATE DATABASE watched")
-        return django("mysql", "watched", "asgi", PORT=port, USER="admin", PASSWORD="admin-secret",
+        support.stage.Mariadb(port).rows("CREATE DATABASE watched; GRANT ALL ON watched.* TO app")
+        return django("mysql", "watched", "asgi", PORT=port, USER="app", PASSWORD="app-secret",
                       OPTIONS={"isolation_level": cls.isolation})
 
     def test_the_implicit_commit_of_ddl_includes_the_row(self):

@@ -32,14 +32,19 @@ def server(name):
     return running_servers.enter_context(stage.Servers("--quick", name))
 
 
+def as_postgres_admin(sql):
+    url = f"postgres://admin:admin-secret@127.0.0.1:{server('postgres').port('postgres')}/postgres"
+    subprocess.check_call(["psql", "-Xq", url, "-c", sql])
+
+
 def postgres_database():
-    name, port = "test_" + secrets.token_hex(4), server("postgres").port("postgres")
-    subprocess.check_call(["psql", "-Xq", f"postgres://admin@127.0.0.1:{port}/postgres", f"-cCREATE DATABASE {name}"])
-    return port, name
+    name = "test_" + secrets.token_hex(4)
+    as_postgres_admin(f"CREATE DATABASE {name} OWNER app")
+    return server("postgres").port("postgres"), name
 
 
 def postgres_url():
-    return "postgres://admin@127.0.0.1:{}/{}?sslmode=disable".format(*postgres_database())
+    return "postgres://app:app-secret@127.0.0.1:{}/{}?sslmode=disable".format(*postgres_database())
 
 
 class Fixture(suite.ServiceTest):
@@ -145,7 +150,7 @@ class OnPostgres(Fixture):
 
     def test_a_tenants_schema_and_role_do_not_matter(self):
         role = "member_" + secrets.token_hex(4)
-        self.sql(f"CREATE ROLE {role}")
+        as_postgres_admin(f"CREATE ROLE {role} ROLE app")
         for sql in "SET LOCAL search_path TO north", f"SET LOCAL ROLE {role}":
             self.new_attempt()
             self.assert_response(self.post(then="sql", sql=sql), 201, "committed")
@@ -254,7 +259,7 @@ class WatchingOnPostgres(Watching):
 
     def test_a_tenants_schema_and_role_do_not_matter(self):
         role = "member_" + secrets.token_hex(4)
-        self.sql(f"CREATE ROLE {role}")
+        as_postgres_admin(f"CREATE ROLE {role} ROLE app")
         for sql in "SET LOCAL search_path TO north", f"SET LOCAL ROLE {role}", "SET TRANSACTION READ ONLY":
             self.assert_result(201, "committed", 1, then="sql", sql=sql)
 

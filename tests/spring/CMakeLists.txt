@@ -20,12 +20,11 @@ function(nebis_junit_test name)
     list(PREPEND arg_MODULES starter)
     list(JOIN arg_MODULES "," modules)
     nebis_script_test(spring.${name}
-        COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run ${arg_SERVERS} --
+        COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run --strict ${arg_SERVERS} --
                 "${maven}" --projects ${modules} --also-make --fail-at-end test "-Dgroups=${arg_TAGS}" -DfailIfNoTests=true
                 -DtempDir=surefire-${name} "-Dnebis.library.path=$<TARGET_FILE:nebis_jni>"
                 "-Dnebis.program=$<TARGET_FILE:nebis>"
-        LABELS ${arg_LABEL} TIMEOUT 2400 PROCESSORS 2
-        ENVIRONMENT "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
+        LABELS ${arg_LABEL} TIMEOUT 2400 PROCESSORS 2)
     # Two Maven processes must not download the same file at once.
     set_tests_properties(spring.${name} PROPERTIES FIXTURES_REQUIRED java RESOURCE_LOCK maven)
 endfunction()
@@ -42,10 +41,10 @@ nebis_junit_test(brokers TAGS "(brokers | rocketmq | seata) & !long" LABEL integ
 function(nebis_module_test name)
     cmake_parse_arguments(PARSE_ARGV 1 arg "" "MODULE;TAG" "SERVERS")
     nebis_script_test(spring.${name}
-        COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run ${arg_SERVERS} --
+        COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run --strict ${arg_SERVERS} --
                 "${maven}" --projects ${arg_MODULE} --also-make test -Dgroups=${arg_TAG} -DtempDir=surefire-${name}
                 "-Dnebis.library.path=$<TARGET_FILE:nebis_jni>" "-Dnebis.program=$<TARGET_FILE:nebis>"
-        LABELS integration TIMEOUT 1800 PROCESSORS 2 ENVIRONMENT "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
+        LABELS integration TIMEOUT 1800 PROCESSORS 2)
     set_tests_properties(spring.${name} PROPERTIES FIXTURES_REQUIRED java RESOURCE_LOCK maven)
 endfunction()
 
@@ -59,18 +58,17 @@ nebis_junit_test(topologies TAGS "topologies" LABEL long
 
 # Further combinations of servers, pools and drivers for cases that spring.databases runs.
 nebis_script_test(spring.variants
-    COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run mariadb postgres --
+    COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run --strict mariadb postgres --
             "${maven}" --projects bridge-tests --also-make test -Dgroups=variants -DtempDir=surefire-variants
             "-Dnebis.library.path=$<TARGET_FILE:nebis_jni>"
-    LABELS long TIMEOUT 1200 ENVIRONMENT "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
+    LABELS long TIMEOUT 1200)
 set_tests_properties(spring.variants PROPERTIES FIXTURES_REQUIRED java RESOURCE_LOCK maven)
 
 function(nebis_virtual_threads_test name jdk tier)
     nebis_script_test(spring.${name}
-        COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run postgres --
+        COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run --strict postgres --
                 "${CMAKE_CURRENT_SOURCE_DIR}/virtual_threads.py" "$<TARGET_FILE:nebis_jni>" ${jdk}
-        LABELS integration TIMEOUT 1200 PROCESSORS 2 TIER ${tier}
-        ENVIRONMENT "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
+        LABELS integration TIMEOUT 1200 PROCESSORS 2 TIER ${tier})
     set_tests_properties(spring.${name} PROPERTIES FIXTURES_REQUIRED java RESOURCE_LOCK maven)
 endfunction()
 
@@ -103,24 +101,24 @@ foreach(scene IN ITEMS orders hosts checkout chain rpc seata)
         COMMAND "${Nebis_SOURCE_DIR}/examples/spring/scenes/run" ${scene} --short --library $<TARGET_FILE:nebis_jni>
                 --nebis $<TARGET_FILE:nebis> --logs "${CMAKE_CURRENT_BINARY_DIR}/${scene}"
         LABELS integration TIMEOUT 900 PROCESSORS 2 TIER ${tier}
-        ENVIRONMENT "NEBIS_CLASSES=${classes}" "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
+        ENVIRONMENT "NEBIS_CLASSES=${classes}")
     # Each scene starts several JVMs at once, so they take turns.
     set_tests_properties(spring.${scene} PROPERTIES FIXTURES_REQUIRED java RESOURCE_LOCK scene)
 endforeach()
 
 foreach(release IN ITEMS 0.4.0 0.5.0 0.6.0 0.7.0)
     nebis_script_test(compat.${release}.spring COMMAND "${Nebis_SOURCE_DIR}/tests/compat/run" $<TARGET_FILE_DIR:nebis> ${release} spring
-        NEEDS nebis_jni LABELS integration TIMEOUT 300 ENVIRONMENT "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
+        NEEDS nebis_jni LABELS integration TIMEOUT 300)
     set_tests_properties(compat.${release}.spring PROPERTIES FIXTURES_REQUIRED java RESOURCE_LOCK maven)
 endforeach()
 
 nebis_script_test(spring.installed
-    COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run postgres redis --
+    COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run --strict postgres redis --
             "${CMAKE_CURRENT_SOURCE_DIR}/installed_test.py" "$<TARGET_FILE:nebis_jni>" "$<TARGET_FILE:nebis>"
-    LABELS integration TIMEOUT 1800 PROCESSORS 2 ENVIRONMENT "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
+    LABELS integration TIMEOUT 1800 PROCESSORS 2)
 nebis_script_test(spring.installed_versions
-    COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run postgres redis --
+    COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run --strict postgres redis --
             "${CMAKE_CURRENT_SOURCE_DIR}/installed_test.py" "$<TARGET_FILE:nebis_jni>" "$<TARGET_FILE:nebis>"
     LABELS integration TIMEOUT 1800 PROCESSORS 2 TIER 3
-    ENVIRONMENT NEBIS_ALL_BOOT_VERSIONS=1 "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
+    ENVIRONMENT NEBIS_ALL_BOOT_VERSIONS=1)
 set_tests_properties(spring.installed spring.installed_versions PROPERTIES RESOURCE_LOCK maven)

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Installs the starter, and runs a project outside the checkout on it.
 
-Usage: tools/servers run postgres redis -- installed_test.py LIBNEBIS_JNI.SO NEBIS
+Usage: tools/servers run --strict postgres redis -- installed_test.py LIBNEBIS_JNI.SO NEBIS
 """
 import contextlib
 import json
@@ -175,7 +175,7 @@ class Installed(unittest.TestCase):
                 self.assert_is_observable(url, "replayed")
 
     def test_shardingsphere_gets_no_record(self):
-        psql = ["psql", "-XAt", f"postgres://app@{os.environ['NEBIS_TEST_POSTGRES']}/postgres", "-c"]
+        psql = ["psql", "-XAt", f"postgres://app:app-secret@{os.environ['NEBIS_TEST_POSTGRES']}/postgres", "-c"]
         subprocess.run([*psql, "CREATE TABLE orders_0 (item TEXT); CREATE TABLE orders_1 (item TEXT)"], check=True)
         undeclared = ["-Dnebis.idempotent.operations.createOrder.effects=undeclared", "-Dnebis.idempotent.defaults=0.3"]
         for options in [], undeclared:

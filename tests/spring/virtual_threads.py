@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Runs the JUnit tests of virtual threads with two carriers, on one version of the JDK.
 
-Usage: tools/servers run postgres -- virtual_threads.py LIBNEBIS_JNI.SO VERSION
+Usage: tools/servers run --strict postgres -- virtual_threads.py LIBNEBIS_JNI.SO VERSION
 """
 import os
 import subprocess

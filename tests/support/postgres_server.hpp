@@ -13,6 +13,16 @@ struct pg_conn;
 /// Real PostgreSQL servers for tests.
 namespace nebis::test {
 
+/// The statement that creates a role whose password is its name followed by `-secret`. More options may follow it.
+inline std::string create_login(const std::string& role) {
+    return "CREATE ROLE " + role + " LOGIN PASSWORD '" + role + "-secret'";
+}
+
+inline void log_in_as(postgres::Options& options, const std::string& role) {
+    options.username = role;
+    options.password = role + "-secret";
+}
+
 /// A connection of somebody else, by default of the superuser: blocking, and every error throws.
 class ForeignSession {
 public:

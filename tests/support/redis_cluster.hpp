@@ -43,7 +43,9 @@ public:
     }
 
     static bool run(const std::string& words) {
-        return std::system(("timeout 60 " + words + " >/dev/null 2>&1").c_str()) == 0;
+        return std::system(
+                   ("REDISCLI_AUTH=" + redis_admin().password + " timeout 60 " + words + " >/dev/null 2>&1").c_str()) ==
+               0;
     }
     redis::Options options(const redis::Credentials& who = redis_lock_user()) const {
         redis::Options with;

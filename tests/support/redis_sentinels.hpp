@@ -27,7 +27,8 @@ public:
         for (auto& one : sentinels_) {
             one = std::make_unique<RedisServer>(std::vector<std::string>{}, true);
             one->ask({"SENTINEL", "MONITOR", "main", "127.0.0.1", port, "2"});
-            one->ask({"SENTINEL", "SET", "main", "down-after-milliseconds", "400", "failover-timeout", "3000"});
+            one->ask({"SENTINEL", "SET", "main", "down-after-milliseconds", "400", "failover-timeout", "3000",
+                      "auth-pass", redis_admin().password});
         }
         const bool ready = eventually([&] {
             return std::ranges::all_of(sentinels_, [](const auto& one) {

@@ -31,8 +31,8 @@ using std::chrono::seconds;
 namespace {
 
 constexpr seconds patience{30};
-/// As tools/servers chooses: below the ephemeral range, so that no outgoing connection takes a port while its server is
-/// down, and a Cluster's bus, which listens 10 000 above, is too.
+/// As tools/ports.py chooses: below the ephemeral range, so that no outgoing connection takes a port while its server
+/// is down, and a Cluster's bus, which listens 10 000 above, is too.
 constexpr std::uint16_t lowest_port = 10'240, highest_port = 22'768;
 
 bool is_free(std::uint16_t port) {
@@ -66,10 +66,11 @@ bool answers(std::uint16_t port, pid_t pid) {
     const auto deadline = std::chrono::steady_clock::now() + seconds(1);
     auto socket = redis::Socket::connect(*redis::parse_address("127.0.0.1:" + std::to_string(port)), deadline);
     std::size_t sent = 0;
-    if (!socket || !socket->send("INFO server\r\n", sent, deadline)) return false;
+    const std::string commands = "AUTH " + redis_admin().password + "\r\nINFO server\r\n";
+    if (!socket || !socket->send(commands, sent, deadline)) return false;
     std::array<char, 16'384> answer;
-    std::string_view end = "\r\n", text;
-    for (std::size_t size = 0; !text.ends_with(end); text = {answer.data(), size}) {
+    std::string_view text;
+    for (std::size_t size = 0; !text.ends_with("\r\n") || text == "+OK\r\n"; text = {answer.data(), size}) {
         const auto more = socket->receive(answer.data() + size, answer.size() - size, deadline);
         if (!more || *more == 0) return false;
         size += *more;
@@ -84,7 +85,8 @@ std::uint16_t free_port() {
     static unsigned next = static_cast<unsigned>(::getpid()) * 37U;
     for (int i = 0; i < 500; ++i) {
         const auto port = static_cast<std::uint16_t>(lowest_port + next++ % (highest_port - lowest_port));
-        if (reserve(port) && is_free(port) && is_free(static_cast<std::uint16_t>(port + 10'000))) return port;
+        const auto bus = static_cast<std::uint16_t>(port + 10'000);
+        if (reserve(port) && reserve(bus) && is_free(port) && is_free(bus)) return port;
     }
     throw std::runtime_error("no port is free");
 }
@@ -94,16 +96,7 @@ RedisServer::RedisServer(std::vector<std::string> options, bool sentinel)
     std::string pattern = (std::filesystem::temp_directory_path() / "nebis-redis-XXXXXX").string();
     if (!::mkdtemp(pattern.data())) throw std::runtime_error("no folder for Redis");
     folder_ = pattern;
-    // Between finding a port free and taking it, another program may take it.
-    constexpr int most_tries = 3;
-    for (int tries = 1; pid_ < 0; ++tries) {
-        try {
-            start();
-        } catch (const std::runtime_error&) {
-            if (tries == most_tries) throw;
-            port_ = free_port();
-        }
-    }
+    start();
 }
 
 RedisServer::~RedisServer() {
@@ -131,7 +124,10 @@ void RedisServer::start() {
         }
     }
     words.insert(words.end(), {"--port", port, "--bind", "127.0.0.1", "--dir", folder_});
-    if (!sentinel_) words.insert(words.end(), {"--save", "", "--appendonly", "no", "--repl-diskless-sync-delay", "0"});
+    words.insert(words.end(), {"--requirepass", redis_admin().password});
+    if (!sentinel_)
+        words.insert(words.end(), {"--save", "", "--appendonly", "no", "--repl-diskless-sync-delay", "0",
+                                   "--masterauth", redis_admin().password});
     for (const auto& option : options_) {
         // Redis 6 wants the host and the port of --replicaof as two arguments.
         const auto space = words.back() == "--replicaof" ? option.find(' ') : std::string::npos;

@@ -4,6 +4,7 @@
 #include "eventually.hpp"
 #include "nebis/redis_options.hpp"
 #include "redis_client/connection.hpp"
+#include "redis_users.hpp"
 
 #include <sys/types.h>
 
@@ -12,7 +13,8 @@
 #include <string>
 #include <vector>
 
-/// Redis servers for tests: started on free loopback ports, stopped by pid, gone when the test program dies.
+/// Redis servers for tests: started on free loopback ports, stopped by pid, gone when the test program dies. Each asks
+/// for a login.
 namespace nebis::test {
 
 std::uint16_t free_port();
@@ -51,7 +53,7 @@ private:
     std::uint16_t port_;
     std::string folder_;
     pid_t pid_ = -1;
-    redis::Credentials who_;
+    redis::Credentials who_ = redis_admin();
 };
 
 }  // namespace nebis::test

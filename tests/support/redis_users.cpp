@@ -50,7 +50,7 @@ std::vector<std::string> user_with(const redis::Credentials& who, const std::str
 }  // namespace
 
 redis::Credentials redis_sentinel_user() {
-    return is_redis_6_0() ? redis::Credentials{} : redis::Credentials{"nebis-sentinel", "sentinel-secret", {}};
+    return is_redis_6_0() ? redis_admin() : redis::Credentials{"nebis-sentinel", "sentinel-secret", {}};
 }
 
 std::vector<std::vector<std::string>> documented_redis_users(const std::vector<std::string>& options, bool sentinel) {

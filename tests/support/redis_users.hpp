@@ -12,7 +12,9 @@ namespace nebis::test {
 
 inline redis::Credentials redis_store_user() { return {"nebis-store", "store-secret", {}}; }
 inline redis::Credentials redis_lock_user() { return {"nebis-lock", "lock-secret", {}}; }
-/// Empty before Redis 6.2, whose Sentinels have no users.
+/// The user `default`, which has all rights.
+inline redis::Credentials redis_admin() { return {{}, "admin-secret", {}}; }
+/// `redis_admin()` before Redis 6.2, whose Sentinels have no users.
 redis::Credentials redis_sentinel_user();
 
 /// The arguments of `ACL SETUSER` for each user of a server with these command-line options.

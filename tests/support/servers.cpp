@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include <array>
+#include <atomic>
 #include <chrono>
 #include <map>
 #include <mutex>
@@ -19,8 +20,12 @@ namespace nebis::test {
 namespace {
 
 constexpr std::chrono::seconds longest_wait{900};  // a download, and the longest start that tools/servers allows
+std::atomic<bool> strict_servers{true};
 
 }  // namespace
+
+void use_lenient_servers(const char* /*reason*/) { strict_servers = false; }
+bool servers_are_strict() { return strict_servers; }
 
 Server::Server(const std::string& kind, bool quick, bool clocks) : kind_(kind) {
     // A socket pair rather than a pipe: writing to a tools/servers that is gone is then an error, not a SIGPIPE.
@@ -32,8 +37,9 @@ Server::Server(const std::string& kind, bool quick, bool clocks) : kind_(kind) {
         ::dup2(channel[1], 0);
         ::dup2(channel[1], 1);
         const char* const program = NEBIS_SOURCE_DIR "/tools/servers";
-        std::array<const char*, 6> words{program, "up", kind.c_str()};
+        std::array<const char*, 7> words{program, "up", kind.c_str()};
         std::size_t count = 3;
+        if (strict_servers) words[count++] = "--strict";
         if (quick) words[count++] = "--quick";
         if (clocks) words[count++] = "--clocks";
         ::execv(program, const_cast<char* const*>(words.data()));

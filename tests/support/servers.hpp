@@ -17,7 +17,12 @@ struct ServerError : std::runtime_error {
     using std::runtime_error::runtime_error;
 };
 
+/// The servers that this program starts from now on accept clients without a password. `reason` is for the reader.
+void use_lenient_servers(const char* reason);
+bool servers_are_strict();
+
 /// One server, or one group, of a kind that `tools/servers --help` lists: "redis", "postgres-tls", …
+/// It asks for a password, which is the user's name followed by `-secret`.
 ///
 /// **Errors**: all calls throw `ServerError`; uncaught in a test, that fails the test with its sentence.
 /// **Time**: no call waits longer than 300 s. **Threads**: one at a time.

@@ -4,13 +4,13 @@ import ctypes
 import hashlib
 import os
 import pwd
-import random
 import shutil
 import signal
-import socket
 import subprocess
 import tempfile
 import time
+
+import ports
 
 HOST = "127.0.0.1"
 CLOCK = os.path.join(os.path.dirname(os.path.dirname(os.path.realpath(__file__))), "clock", "run")
@@ -34,30 +34,8 @@ def need(program, package):
     return path
 
 
-_reserved = []
-
-
 def free_port():
-    """A port that nobody listens on and no other tools/servers, nor a test's own server, has chosen.
-
-    Below the ephemeral range, so that no outgoing connection takes it while the server is down; below 22768, so that
-    Redis Cluster's bus port (+10000) is too. The abstract socket reserves it among us until this process ends."""
-    for _ in range(500):
-        port = random.randrange(10240, 22768)
-        marks = {number: socket.socket(socket.AF_UNIX) for number in (port, port + 10000)}
-        try:
-            for number, mark in marks.items():
-                mark.bind(f"\0nebis-servers-{number}")
-                with socket.socket() as probe:
-                    probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-                    probe.bind((HOST, number))
-        except OSError:
-            for mark in marks.values():
-                mark.close()
-            continue
-        _reserved.extend(marks.values())
-        return port
-    raise Failure("no free port found")
+    return ports.free_port(with_companion=True)
 
 
 def children_of(root):
@@ -141,6 +119,7 @@ class Server:
     """One server process with a port and a data directory, both kept over restarts."""
 
     clocks = False           # each has a wall clock of its own
+    strict = False           # each refuses a client without a password
     account = None           # the user it runs as, when it refuses root
     death_signal = signal.SIGKILL
     stop_signal = signal.SIGTERM
@@ -184,6 +163,15 @@ class Server:
             user = pwd.getpwnam(self.account)
             for path in (self.ca, self.key):
                 os.chown(path, user.pw_uid, user.pw_gid)
+
+    def write(self, name: str, *lines: str) -> str:
+        """Writes a file into the server's folder, for the server's user. Returns its path."""
+        path = os.path.join(self.dir, name)
+        with open(path, "w") as file:
+            file.write("\n".join(lines) + "\n")
+        if owner := self.identity():
+            os.chown(path, owner["user"], owner["group"])
+        return path
 
     def identity(self):
         if not self.account or os.geteuid() != 0:

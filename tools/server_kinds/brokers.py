@@ -24,10 +24,6 @@ class Broker(Server):
                    "-CAkey", self.key, "-addext", "basicConstraints=CA:FALSE", "-keyout", "client-key.pem",
                    "-out", "client.pem"])
 
-    def write(self, name: str, *lines: str) -> str:
-        (self.home / name).write_text("\n".join(lines) + "\n")
-        return str(self.home / name)
-
 
 class RabbitMq(Broker):
     """The script `ctl` beside the certificate runs rabbitmqctl on this node."""

@@ -12,6 +12,8 @@ from .base import Failure, HOST, Server, need, wait_until
 # of `nebis migrate`. The user `admin` has all rights, for tests that inject faults.
 STORE_RIGHTS = "SELECT, INSERT, UPDATE, DELETE, CREATE"
 APP_RIGHTS = STORE_RIGHTS + ", ALTER, DROP, INDEX, TRIGGER, LOCK TABLES"
+# A new server has these accounts without a password.
+DROP_ROOT = "DROP USER IF EXISTS 'root'@'localhost', 'root'@'127.0.0.1', 'root'@'::1';\n"
 
 
 class Mariadb(Server):
@@ -23,7 +25,8 @@ class Mariadb(Server):
         self.make_data()
         self.first = os.path.join(self.dir, "first.sql")
         with open(self.first, "w") as file:
-            file.write(self.FIRST)
+            # Not at the end, where a primary already waits for its replica.
+            file.write(self.FIRST.replace("CREATE USER", DROP_ROOT + "CREATE USER", 1) if self.strict else self.FIRST)
 
     def make_data(self):
         self.program = need("mariadbd", "mariadb-server")

@@ -25,18 +25,13 @@ class PgBouncer(Server):
         super().__init__(name, base, quick)
         self.program = program
         target = f"host={HOST} port={server_port} dbname=postgres"
-        self.write("users.txt", [f'"{role}" ""' for role in ROLES])
-        self.write("pgbouncer.ini", [
+        self.write("users.txt", *(f'"{role}" "{role}-secret"' for role in ROLES))
+        self.write(
+            "pgbouncer.ini",
             "[databases]", f"postgres = {target}", f"single = {target} pool_size=1",
             "[pgbouncer]", f"listen_addr = {HOST}", f"listen_port = {self.port}", "unix_socket_dir =",
-            "auth_type = trust", "auth_file = users.txt", "pool_mode = transaction", "server_round_robin = 1",
-            "server_login_retry = 1"])
-
-    def write(self, name: str, lines: list[str]) -> None:
-        path = os.path.join(self.dir, name)
-        with open(path, "w") as file:
-            file.write("\n".join(lines) + "\n")
-        os.chmod(path, 0o644)
+            f"auth_type = {'scram-sha-256' if self.strict else 'trust'}", "auth_file = users.txt",
+            "pool_mode = transaction", "server_round_robin = 1", "server_login_retry = 1")
 
     def command(self) -> list[str]:
         return [self.program, "pgbouncer.ini"]

@@ -4,12 +4,11 @@
 The group postgres-pgpool has the members -pooler, -primary and -replica."""
 import os
 import signal
-import subprocess
 from collections.abc import Callable
 from typing import Any
 
 from .base import HOST, Server, need, wait_until
-from .postgres import PostgresPrimary, PostgresReplica
+from .postgres import PostgresPrimary, PostgresReplica, ask_as_admin
 
 
 class Pgpool(Server):
@@ -25,23 +24,20 @@ class Pgpool(Server):
             "backend_hostname0": HOST, "backend_port0": primary_port, "backend_weight0": 0,
             "backend_hostname1": HOST, "backend_port1": replica_port, "backend_weight1": 1,
             "listen_addresses": HOST, "port": self.port, "pcp_listen_addresses": "", "num_init_children": 32,
-            "socket_dir": self.dir, "pcp_socket_dir": self.dir, "logdir": self.dir, "pool_passwd": "",
+            "socket_dir": self.dir, "pcp_socket_dir": self.dir, "logdir": self.dir,
             "pid_file_name": os.path.join(self.dir, "pgpool.pid"),
-            "sr_check_user": "admin", "sr_check_password": "none",
+            "sr_check_user": "admin", "sr_check_password": "admin-secret",
+            "enable_pool_hba": "on" if self.strict else "off",
         }
-        self.configuration = os.path.join(self.dir, "pgpool.conf")
-        with open(self.configuration, "w") as file:
-            file.writelines(f"{key} = '{value}'\n" for key, value in settings.items())
-        os.chmod(self.configuration, 0o644)
+        self.configuration = self.write("pgpool.conf", *(f"{key} = '{value}'" for key, value in settings.items()))
+        self.rules = self.write("pool_hba.conf", "host all all 127.0.0.0/8 scram-sha-256")
+        self.write("pool_passwd", *(f"{role}:TEXT{role}-secret" for role in ("admin", "app")))
 
     def command(self) -> list[str]:
-        return [self.program, "--dont-detach", "--config-file", self.configuration]
+        return [self.program, "--dont-detach", "--config-file", self.configuration, "--hba-file", self.rules]
 
     def ready(self) -> bool:
-        asked = subprocess.run([need("psql", "postgresql-client-15"), "-X", "-h", HOST, "-p", str(self.port), "-U",
-                                "admin", "-d", "postgres", "-Atc", "SHOW transaction_read_only"],
-                               stdin=subprocess.DEVNULL, capture_output=True, timeout=10, check=False)
-        return asked.stdout.strip() == b"on"
+        return ask_as_admin(self.port, "SHOW transaction_read_only") == b"on"
 
     def end(self) -> None:
         if self.process and self.process.poll() is None:

@@ -11,14 +11,25 @@ import subprocess
 
 from .base import Failure, HOST, IPC_RMID, STOP_SECONDS, Server, libc, need, wait_until
 
-ROLES = """CREATE ROLE app LOGIN
+ROLES = """ALTER ROLE admin PASSWORD 'admin-secret'
+CREATE ROLE app LOGIN PASSWORD 'app-secret'
 REVOKE TEMPORARY ON DATABASE postgres FROM PUBLIC
 REVOKE CREATE ON SCHEMA public FROM PUBLIC
 GRANT CREATE ON SCHEMA public TO app
 ALTER DEFAULT PRIVILEGES FOR ROLE admin IN SCHEMA public GRANT SELECT, INSERT, UPDATE, DELETE ON TABLES TO app
 ALTER DEFAULT PRIVILEGES FOR ROLE admin IN SCHEMA public GRANT USAGE ON SEQUENCES TO app"""
 INITIALIZE = ('"$1" -D "$3" -A trust -U admin --no-sync -E UTF8 --locale=C.UTF-8 && '
-              'echo "$4" | "$2" --single -F -D "$3" -c exit_on_error=on postgres')
+              'echo "$4" | "$2" --single -F -D "$3" -c exit_on_error=on -c password_encryption=scram-sha-256 postgres')
+
+
+def admin_url(port: int) -> str:
+    return f"postgres://admin:admin-secret@{HOST}:{port}/postgres"
+
+
+def ask_as_admin(port: int, sql: str) -> bytes:
+    """Returns the statement's output, which is empty after an error."""
+    return subprocess.run([need("psql", "postgresql-client-15"), "-XAtc", sql, admin_url(port)],
+                          stdin=subprocess.DEVNULL, capture_output=True, timeout=10, check=False).stdout.strip()
 
 
 def programs_folder() -> str:
@@ -46,12 +57,15 @@ class Postgres(Server):
     def fill(self):
         self.make_once("postgres", self.data, [
             "sh", "-c", INITIALIZE, "sh", f"{self.bin}/initdb", f"{self.bin}/postgres", self.data, ROLES])
-        with open(os.path.join(self.data, "pg_hba.conf"), "a") as file:
-            file.write("host all all 127.0.0.0/8 trust\n")  # networks of their own have other loopback addresses
+        method = "scram-sha-256" if self.strict else "trust"
+        with open(os.path.join(self.data, "pg_hba.conf"), "w") as file:
+            for database in ("all", "replication"):
+                # Networks of their own have other loopback addresses.
+                file.write(f"local {database} all {method}\nhost {database} all 127.0.0.0/8 {method}\n")
 
     def command(self):
         settings = [f"unix_socket_directories={self.dir}", "max_connections=200", "dynamic_shared_memory_type=mmap",
-                    f"listen_addresses={HOST}"]
+                    f"listen_addresses={HOST}", "password_encryption=scram-sha-256"]
         if self.quick:
             settings += ["fsync=off", "synchronous_commit=off", "full_page_writes=off"]
         if self.tls:
@@ -96,11 +110,7 @@ class PostgresPrimary(Postgres):
             file.write("synchronous_standby_names = '*'\n")
 
     def streams(self):
-        psql = need("psql", "postgresql-client-15")
-        asked = subprocess.run([psql, "-X", "-h", HOST, "-p", str(self.port), "-U", "admin", "-d", "postgres", "-Atc",
-                                "SELECT count(*) FROM pg_stat_replication WHERE sync_state = 'sync'"],
-                               stdin=subprocess.DEVNULL, capture_output=True, timeout=10)
-        return asked.stdout.strip() == b"1"
+        return ask_as_admin(self.port, "SELECT count(*) FROM pg_stat_replication WHERE sync_state = 'sync'") == b"1"
 
 
 class PostgresReplica(Postgres):
@@ -109,8 +119,8 @@ class PostgresReplica(Postgres):
         super().__init__(name, base, quick)
 
     def fill(self):
-        self.tool([f"{self.bin}/pg_basebackup", "-h", HOST, "-p", str(self.primary.port), "-U", "admin", "-D",
-                   self.data, "-R", "-X", "stream", "-c", "fast", "--no-sync"])
+        self.tool([f"{self.bin}/pg_basebackup", "-d", admin_url(self.primary.port), "-D", self.data, "-R",
+                   "-X", "stream", "-c", "fast", "--no-sync"])
 
     def command(self):
         # Its primary's setting came with the copy; when it is promoted there is nobody to wait for.

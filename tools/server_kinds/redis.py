@@ -5,19 +5,28 @@ import socket
 import ssl
 
 from .base import HOST, Server, need, wait_until
-from .redis_users import documented_users
+from .redis_users import documented_users, sentinel_users
+
+ADMIN_PASSWORD = "admin-secret"  # of the user `default`
+
+
+def encoded(*words: str) -> bytes:
+    return b"*%d\r\n" % len(words) + b"".join(b"$%d\r\n%s\r\n" % (len(word), word.encode()) for word in words)
 
 
 class Redis(Server):
     def __init__(self, *arguments):
         self.program = need("redis-server", "redis-server")
         super().__init__(*arguments)
+        self.password = ADMIN_PASSWORD if self.strict else None
 
     def command(self):
         # Only loopback reaches it; protected mode would refuse the other addresses of that, as networks of their own have.
         command = [self.program, "--bind", HOST, "--protected-mode", "no", "--dir", self.dir, "--save", "",
                    "--appendonly", "yes", "--appendfsync", "no" if self.quick else "always"]
         command += [word for user in documented_users(self.program) for word in ("--user", *user)]
+        if self.password:
+            command += ["--requirepass", self.password]
         if not self.tls:
             return command + ["--port", str(self.port)]
         return command + ["--port", "0", "--tls-port", str(self.port), "--tls-cert-file", self.ca,
@@ -29,7 +38,10 @@ class Redis(Server):
             link = plain
             if self.tls:
                 link = ssl.create_default_context(cafile=self.ca).wrap_socket(plain, server_hostname="localhost")
-            link.sendall(b"*%d\r\n" % len(words) + b"".join(b"$%d\r\n%s\r\n" % (len(w), w.encode()) for w in words))
+            if self.password:
+                link.sendall(encoded("AUTH", self.password))
+                link.recv(4096)
+            link.sendall(encoded(*words))
             reply = link.recv(4096)
             if self.tls:
                 link.close()
@@ -49,6 +61,10 @@ class RedisAcl(Redis):
     rights = ("~idempotent:* resetchannels &idempotent:* +@connection +get +getrange +set +del +pttl +pexpire +publish "
               "+subscribe +eval +evalsha +role +scan +type")
 
+    def __init__(self, *arguments):
+        super().__init__(*arguments)
+        self.password = None
+
     def command(self):
         return super().command() + ["--user", "default", "off",
                                    "--user", "app", "on", ">app-secret", *self.rights.split()]
@@ -64,7 +80,12 @@ class RedisNode(Redis):
         super().__init__(name, base, quick)
         self.file, self.sentinel = os.path.join(self.dir, "redis.conf"), sentinel
         lines = [f"bind {HOST}", "protected-mode no", f"port {self.port}", f"dir {self.dir}", *lines]
-        if not sentinel:
+        if self.password:
+            lines += [f"requirepass {self.password}",
+                      f"sentinel auth-pass nebis {self.password}" if sentinel else f"masterauth {self.password}"]
+        if sentinel:
+            lines += [" ".join(("user", *user)) for user in sentinel_users(self.program)]
+        else:
             lines += ['save ""', "appendonly yes", f"appendfsync {'no' if quick else 'always'}",
                       "repl-diskless-sync-delay 0"]
             lines += [" ".join(("user", *user)) for user in documented_users(self.program, "cluster-enabled yes" in lines)]
@@ -92,7 +113,8 @@ def cluster(name, base, quick, keep):
     cli = need("redis-cli", "redis-tools")
     nodes = [keep(RedisNode(f"{name}-{n}", base, quick, "cluster-enabled yes", "cluster-node-timeout 1000"))
              for n in range(1, 7)]
-    nodes[0].tool([cli, "--cluster", "create", *(f"{HOST}:{node.port}" for node in nodes),
+    login = ["-a", nodes[0].password] if nodes[0].password else []
+    nodes[0].tool([cli, *login, "--cluster", "create", *(f"{HOST}:{node.port}" for node in nodes),
                    "--cluster-replicas", "1", "--cluster-yes"])
     for node in nodes:
         wait_until(lambda n=node: b"cluster_state:ok" in n.call("CLUSTER", "INFO"), f"{name}: cluster_state:ok")

@@ -22,11 +22,19 @@ def has_channel_rights(program: str) -> bool:
 def documented_users(program: str, cluster: bool = False) -> list[list[str]]:
     """The arguments of one `user` directive for each user."""
     drivers, older = "docs/reference/drivers.md", "docs/operate/upgrade-older.md"
-    users = [["nebis-store", "on", ">store-secret", *documented_rights(drivers, "user nebis-store ")],
-             ["nebis-lock", "on", ">lock-secret", *documented_rights(drivers, "user nebis-lock ")],
+    store, lock = (documented_rights(drivers, f"user nebis-{role} ") for role in ("store", "lock"))
+    users = [["nebis-store", "on", ">store-secret", *store],
+             ["nebis-lock", "on", ">lock-secret", *lock],
+             ["nebis-both", "on", ">both-secret", *dict.fromkeys(store + lock)],
              ["nebis-v1", "on", ">v1-secret", *documented_rights(older, "user nebis-v1 ")]]
     if cluster:
         users = [user + documented_rights(drivers, "+cluster") for user in users]
     if has_channel_rights(program):
         return users
     return [[word for word in user if word[0] != "&" and word != "resetchannels"] for user in users]
+
+
+def sentinel_users(program: str) -> list[list[str]]:
+    """The same for a Sentinel, which has users from the version on that has channel rights."""
+    rights = documented_rights("docs/reference/drivers.md", "user nebis-sentinel ")
+    return [["nebis-sentinel", "on", ">sentinel-secret", *rights]] if has_channel_rights(program) else []

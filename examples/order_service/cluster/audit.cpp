@@ -17,8 +17,8 @@ using Numbers = std::map<std::string, std::int64_t>;
 
 Numbers query_postgres(const std::string& address, const char* question) {
     const auto colon = address.rfind(':');
-    const std::string where =
-        "host=" + address.substr(0, colon) + " port=" + address.substr(colon + 1) + " user=app dbname=postgres";
+    const std::string where = "host=" + address.substr(0, colon) + " port=" + address.substr(colon + 1) +
+                              " user=app password=app-secret dbname=postgres";
     const std::unique_ptr<PGconn, void (*)(PGconn*)> connection(PQconnectdb(where.c_str()), PQfinish);
     const std::unique_ptr<PGresult, void (*)(PGresult*)> rows(PQexec(connection.get(), question), PQclear);
     if (PQresultStatus(rows.get()) != PGRES_TUPLES_OK) throw std::runtime_error(PQerrorMessage(connection.get()));

@@ -36,7 +36,11 @@ std::vector<std::string> RedisGroup::arguments() const {
     for (const auto& member : servers_.members())
         if ((topology_ == "sentinel") != (std::ranges::find(data, member) != data.end()))
             addresses.append(addresses.empty() ? "" : ",").append(servers_.address(member));
-    return {"--redis", addresses, "--redis-topology", topology_, "--redis-master", "nebis"};
+    std::vector<std::string> all{"--redis", addresses, "--redis-topology", topology_, "--redis-master", "nebis"};
+    if (nebis::test::servers_are_strict())
+        all.insert(all.end(), {"--redis-user", "nebis-lock", "--redis-password", "lock-secret", "--sentinel-user",
+                               "nebis-sentinel", "--sentinel-password", "sentinel-secret"});
+    return all;
 }
 
 std::vector<std::uint16_t> RedisGroup::ports() const {
@@ -53,10 +57,13 @@ std::string redis_says(std::uint16_t port, const std::string& command) {
     if (code) return {};
     const timeval wait{2, 0};
     ::setsockopt(socket.native_handle(), SOL_SOCKET, SO_RCVTIMEO, &wait, sizeof wait);
-    boost::asio::write(socket, boost::asio::buffer(command + "\r\n"), code);
-    if (code) return {};
-    std::string text(4096, '\0');
-    text.resize(socket.read_some(boost::asio::buffer(text), code));
+    std::string text;
+    for (const std::string& line : {std::string("AUTH admin-secret"), command}) {
+        boost::asio::write(socket, boost::asio::buffer(line + "\r\n"), code);
+        if (code) return {};
+        text.resize(4096);
+        text.resize(socket.read_some(boost::asio::buffer(text), code));
+    }
     return text;
 }
 

@@ -58,8 +58,9 @@ class Router:
 
 
 def postgres_rows(port: int, sql: str) -> list[list[str]]:
-    done = subprocess.run(["psql", "-XAtq", "-vON_ERROR_STOP=1", f"postgres://app@{HOST}:{port}/postgres"], input=sql,
-                          capture_output=True, text=True, check=False)
+    url = f"postgres://app:app-secret@{HOST}:{port}/postgres"
+    done = subprocess.run(["psql", "-XAtq", "-vON_ERROR_STOP=1", url], input=sql, capture_output=True, text=True,
+                          check=False)
     expect(done.returncode == 0, done.stderr)
     return [line.split("|") for line in done.stdout.splitlines()]
 

@@ -26,6 +26,7 @@ class Shop:
         properties = {"spring.datasource.url": self.url,
                       "spring.datasource.password": "app-secret",
                       "spring.data.redis.port": str(self.servers.port("redis")),
+                      "spring.data.redis.username": "nebis-lock", "spring.data.redis.password": "lock-secret",
                       "nebis.idempotent.lock-expire-millis": "4000"}
         self.instances = start_instances(stack, options, ROOT / "examples/spring",
                                          "io.nebis.example.orders.OrderApplication", properties,
@@ -172,7 +173,7 @@ def shared_table(shop: Shop) -> str:
         configuration.write_text(json.dumps({"nebis": {"idempotent": {
             "defaults": "0.7",
             "datasources": {"primary": {"url": shop.url, "username": "app", "password": "app-secret"}},
-            "lock": {"driver": "redis", "address": shop.servers.addresses["redis"]},
+            "lock": {"url": f"redis://nebis-lock:lock-secret@{shop.servers.addresses['redis']}"},
             "gateway": {"listen": f"{HOST}:{port}", "admin": f"{HOST}:{admin}",
                         "upstream": [f"http://{HOST}:{shop.first.port}"],
                         "routes": {"gatewayPay": {"paths": ["/order/pay"], "caller": "public"}}}}}}))

@@ -54,8 +54,8 @@ class Servers:
 
     def __init__(self, *names: str) -> None:
         self.addresses: dict[str, str] = {}
-        self.tool = subprocess.Popen([str(ROOT / "tools/servers"), "up", *names], stdin=subprocess.PIPE,
-                                     stdout=subprocess.PIPE, text=True, start_new_session=True)
+        self.tool = subprocess.Popen([str(ROOT / "tools/servers"), "up", "--strict", *names],
+                                     stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, start_new_session=True)
         while (line := self.read()) != "ready":
             expect(bool(line), f"tools/servers could not start {', '.join(names)}; its output above says why")
             name, address, *_ = line.split()

@@ -52,7 +52,7 @@ def send(port, target, body=None, headers=None, method=None):
 class Dtm:
     def __init__(self):
         self.lock = threading.Lock()
-        self.process = subprocess.Popen([ROOT / "tools/servers", "up", "dtm"], stdin=subprocess.PIPE,
+        self.process = subprocess.Popen([ROOT / "tools/servers", "up", "--strict", "dtm"], stdin=subprocess.PIPE,
                                         stdout=subprocess.PIPE, text=True)
         self.port = int(self.process.stdout.readline().split()[1].split(":")[1])
         assert self.process.stdout.readline() == "ready\n"

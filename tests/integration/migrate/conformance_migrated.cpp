@@ -31,7 +31,8 @@ public:
         ForeignSession foreign(server().address(), "app");  // only its owner can migrate a table
         foreign.run(article_table(table));
         foreign.run(article_rows(table));
-        const DriverSettings settings{"primary", table, {{"address", server().address()}, {"username", "app"}}};
+        const DriverSettings settings{
+            "primary", table, {{"address", server().address()}, {"username", "app"}, {"password", "app-secret"}}};
         const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(60);
         standard_drivers().migrations.at("postgres")(settings).value()->up({}, until).value();
         // The suite counts what it recovers and cleans; these rows have shown that `up` bears them.

@@ -37,7 +37,7 @@ protected:
         schema_ = "world_" + std::to_string(++number);
         role_ = "owner_" + std::to_string(number);
         // A database's shared tables are its schema's, so each test has one of its own, through its role.
-        foreign_.run("CREATE ROLE " + role_ + " LOGIN");
+        foreign_.run("CREATE ROLE " + role_ + " LOGIN PASSWORD 'app-secret'");
         foreign_.run("CREATE SCHEMA " + schema_ + " AUTHORIZATION " + role_);
         foreign_.run("ALTER ROLE " + role_ + " SET search_path = " + schema_);
         foreign_.run("ALTER ROLE " + role_ + " SET TimeZone = 'Asia/Shanghai'");
@@ -46,7 +46,7 @@ protected:
         std::ofstream(folder_.file("nebis.yaml"))
             << "nebis:\n  idempotent:\n    datasources: {primary: {driver: postgres, address: '" << server().address()
             << "', username: " << role_
-            << ", connect-timeout-millis: 10000}}\n    lock: {driver: none}\n    scope: public\n";
+            << ", password: app-secret, connect-timeout-millis: 10000}}\n    lock: {driver: none}\n    scope: public\n";
     }
 
     std::string sql(const std::string& text) override { return foreign_.run(text); }
@@ -63,7 +63,7 @@ protected:
     }
     postgres::Options options() const {
         auto options = server().options();
-        options.username = role_;
+        options.username = role_;  // with the password of `app`
         options.create_schema = false;
         return options;
     }
@@ -248,7 +248,7 @@ TEST_F(PostgresMigrate, a_role_without_rights_is_told_what_it_lacks) {
     sql("DROP INDEX idempotent_record_lease");
     sql("RESET ROLE");
     const std::string clerk = "clerk_" + schema_;
-    sql("CREATE ROLE " + clerk + " LOGIN");
+    sql("CREATE ROLE " + clerk + " LOGIN PASSWORD 'app-secret'");
     sql("ALTER ROLE " + clerk + " SET search_path = " + schema_);
     sql("GRANT USAGE ON SCHEMA " + schema_ + " TO " + clerk);
     const std::vector<std::string> as{"--set", "datasources.primary.username=" + clerk};

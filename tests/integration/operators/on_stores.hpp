@@ -68,10 +68,11 @@ protected:
 private:
     std::map<std::string, std::string> settings_of_store() const {
         if (on_sqlite()) return {{"path", folder_.file("r.db")}};
-        std::map<std::string, std::string> settings{
-            {"address", server().server().address()}, {"username", "app"}, {"connect-timeout-millis", "10000"}};
-        if (!on_postgres())
-            settings.insert({{"password", "app-secret"}, {"database", "app"}, {"require-durable-commits", "false"}});
+        std::map<std::string, std::string> settings{{"address", server().server().address()},
+                                                    {"username", "app"},
+                                                    {"password", "app-secret"},
+                                                    {"connect-timeout-millis", "10000"}};
+        if (!on_postgres()) settings.insert({{"database", "app"}, {"require-durable-commits", "false"}});
         return settings;
     }
 };

@@ -105,7 +105,7 @@ TEST_F(Selftest, S66_passes_behind_a_Redis_that_is_always_asked) {
 TEST_F(Selftest, S66_passes_on_PostgreSQL_behind_Redis) {
     PostgresServer postgres;
     expect_protected_behind_redis(
-        "{driver: postgres, create-schema: true, username: app, connect-timeout-millis: "
+        "{driver: postgres, create-schema: true, username: app, password: app-secret, connect-timeout-millis: "
         "10000, address: \"" +
         postgres.address() + "\"}");
 }

@@ -47,7 +47,8 @@ ShardWorld postgres_world() {
     ShardWorld world;
     for (int i = 0; i < 2; ++i)
         world.settings[i] =
-            "driver: postgres, username: app, connect-timeout-millis: 10000, create-schema: true, address: '" +
+            "driver: postgres, username: app, password: app-secret, connect-timeout-millis: 10000, create-schema: "
+            "true, address: '" +
             (i == 0 ? first : second).address() + "'";
     world.sql = [](int source, const std::string& sql) {
         return ForeignSession((source == 0 ? first : second).address()).run(sql);

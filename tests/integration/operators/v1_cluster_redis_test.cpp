@@ -23,8 +23,8 @@ TEST(V1Cluster, S40_every_master_is_asked) {
         for (int i = 0; i < 60; ++i) commands << "SET idempotent:order-" << i << " r\n";
         for (int i = 0; i < 20; ++i) commands << "SET idempotent:lock:{" << i << "} ours\n";
     }
-    const std::string cli = "redis-cli -c -p " + std::to_string(cluster.port(first)) + " < " + folder.file("commands") +
-                            " > " + folder.file("replies");
+    const std::string cli = "REDISCLI_AUTH=admin-secret redis-cli -c -p " + std::to_string(cluster.port(first)) +
+                            " < " + folder.file("commands") + " > " + folder.file("replies");
     ASSERT_EQ(std::system(cli.c_str()), 0);
     std::ofstream(folder.file("nebis.yaml"))
         << "nebis:\n  idempotent:\n    datasources: {primary: {driver: memory}}\n    scope: public\n"
@@ -55,8 +55,8 @@ TEST(V1Cluster, S40_keys_with_braces_find_their_master_and_version_1_s_lock) {
         std::ofstream commands(folder.file("commands"));
         for (int i = 0; i < 40; i += 2) commands << "SET idempotent:" << key_of(i) << " request-1 PX 600000\n";
     }
-    const std::string cli = "redis-cli -c -p " + std::to_string(cluster.port(first)) + " < " + folder.file("commands") +
-                            " > " + folder.file("replies");
+    const std::string cli = "REDISCLI_AUTH=admin-secret redis-cli -c -p " + std::to_string(cluster.port(first)) +
+                            " < " + folder.file("commands") + " > " + folder.file("replies");
     ASSERT_EQ(std::system(cli.c_str()), 0);
     redis::Options options;
     options.addresses = {cluster.address(first)};

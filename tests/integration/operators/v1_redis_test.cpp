@@ -107,8 +107,9 @@ TEST_F(V1Redis, S40_scan_counts_by_kind_and_changes_nothing) {
 }
 
 TEST_F(V1Redis, clean_leaves_the_records_of_a_redis_store) {
-    std::ofstream(folder_.file("store.yaml"))
-        << "nebis: {idempotent: {datasources: {primary: {driver: redis, address: '" << redis_.address() << "'}}}}";
+    std::ofstream(folder_.file("store.yaml")) << "nebis: {idempotent: {datasources: {primary: {driver: redis, "
+                                                 "username: nebis-store, password: store-secret, address: '"
+                                              << redis_.address() << "'}}}}";
     {
         auto engine = Engine::open(folder_.file("store.yaml")).value();
         auto pay = engine.idempotent({.operation = "pay", .key = "#order"}, args("order"), [](int order) {

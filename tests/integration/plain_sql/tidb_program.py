@@ -5,13 +5,15 @@ import contextlib
 import http.client
 import http.server
 import pathlib
-import socket
 import subprocess
 import sys
 import tempfile
 import threading
 import time
 from collections.abc import Iterator
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[3] / "tools"))
+from ports import free_port
 
 PROGRAM = str(pathlib.Path(sys.argv[1]).resolve())
 SERVERS = str(pathlib.Path(__file__).resolve().parents[3] / "tools/servers")
@@ -56,8 +58,7 @@ def retried(port: int, order: str) -> tuple[int, str]:
 
 @contextlib.contextmanager
 def gateway(shop: int) -> Iterator[int]:
-    with socket.create_server(("127.0.0.1", 0)) as free:
-        port = free.getsockname()[1]
+    port = free_port()
     with subprocess.Popen([PROGRAM, "gateway", "--config", "nebis.yaml", "--listen", f"127.0.0.1:{port}",
                            "--upstream", f"http://127.0.0.1:{shop}"]) as process:
         try:
@@ -93,7 +94,7 @@ def check_gateways(servers: "subprocess.Popen[str]") -> None:
 
 def main() -> None:
     with (tempfile.TemporaryDirectory() as folder, contextlib.chdir(folder),
-          subprocess.Popen([SERVERS, "up", "tidb"], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+          subprocess.Popen([SERVERS, "up", "--strict", "tidb"], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
                            text=True) as servers):
         assert servers.stdout
         address = servers.stdout.readline().split()[1]

@@ -18,4 +18,4 @@ target_link_libraries(postgres_setups_test PRIVATE nebis_source_dir)
 add_dependencies(postgres_setups_test nebis)
 # In tier 2, postgres_setups_test covers PgBouncer.
 nebis_script_test(postgres_pooled_conformance_test COMMAND postgres_conformance_test LABELS integration TIMEOUT 300 TIER 3
-                  ENVIRONMENT NEBIS_TEST_POOLED=1 "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
+                  ENVIRONMENT NEBIS_TEST_POOLED=1)

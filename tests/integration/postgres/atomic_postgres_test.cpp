@@ -157,11 +157,11 @@ TEST(PostgresAtomic, rights_on_rows_are_all_that_it_needs) {
     const AtomicBench bench(own);
     const auto version = bench.acquire("k");
     ForeignSession foreign(own.address());
-    foreign.run(
-        "CREATE ROLE clerk LOGIN; REVOKE TEMPORARY ON DATABASE postgres FROM PUBLIC; GRANT SELECT, INSERT, UPDATE, "
-        "DELETE ON ALL TABLES IN SCHEMA public TO clerk");
+    foreign.run(nebis::test::create_login("clerk") +
+                "; REVOKE TEMPORARY ON DATABASE postgres FROM PUBLIC; GRANT SELECT, INSERT, UPDATE, "
+                "DELETE ON ALL TABLES IN SCHEMA public TO clerk");
     auto options = own.options();
-    options.username = "clerk";
+    nebis::test::log_in_as(options, "clerk");
     Execution execution(std::make_shared<runtime::ExecutionState>());
     const auto report = postgres::runner(postgres::Database(options))
                             ->run(bench.before("k", version), execution, bench.placing(), soon());

@@ -16,13 +16,16 @@ namespace nebis::test {
 /// A configuration file for one record table, from which engines and the program `nebis` are started.
 class Deployment {
 public:
-    /// `source`: the data source's keys beside driver and address. `settings`: more keys, each with a leading comma.
+    /// `source`: the data source's keys beside driver, address and password, beginning with `username`.
+    /// `settings`: more keys, each with a leading comma.
     Deployment(const std::string& address, const std::string& table, const std::string& source,
                const std::string& settings = {}) {
+        const auto start = source.find(' ') + 1;
+        const std::string role = source.substr(start, source.find(',') - start);
         std::ofstream(file()) << "nebis: {idempotent: {table-name: " << table
                               << ", scope: public, local-cache-millis: 0, lock: {driver: none}" << settings
                               << ", datasources: {primary: {driver: postgres, connect-timeout-millis: 10000, address: '"
-                              << address << "', " << source << "}}}}\n";
+                              << address << "', password: " << role << "-secret, " << source << "}}}}\n";
     }
 
     Result<Engine> start() const {

@@ -20,7 +20,7 @@ TEST(PostgresFailover, fault_30_a_standby_and_a_server_that_recovers_say_no_and_
     nebis::test::Server servers("postgres-replicated", true);
     postgres::Options options;
     options.addresses = {servers.address(primary), servers.address(replica)};
-    options.username = "app";
+    nebis::test::log_in_as(options, "app");
     options.create_schema = true;
     options.connect_timeout = std::chrono::seconds(10);
     Engine::Parts parts;

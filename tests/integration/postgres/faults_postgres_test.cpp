@@ -120,16 +120,12 @@ TEST(PostgresLogin, passwords_rights_and_limits_of_a_role) {
     const Table table(own.options());
     ForeignSession foreign(own.address());
     foreign.run("CREATE ROLE clerk LOGIN PASSWORD 'open-sesame'");
-    foreign.run(
-        "COPY (VALUES ('host all app 127.0.0.1/32 trust'), ('host all clerk 127.0.0.1/32 scram-sha-256')) TO '" +
-        foreign.run("SHOW hba_file") + "'");
-    foreign.run("SELECT pg_reload_conf()");
     auto options = own.options();
     options.create_schema = false;
     options.username = "clerk";
     const auto store = [&] { return postgres::store(options, table.name()); };
     options.password = "wrong-sesame";
-    ASSERT_TRUE(eventually([&] { return store()->verify(soon()).error().code() == "postgres-login"; }));
+    ASSERT_EQ(store()->verify(soon()).error().code(), "postgres-login");
     EXPECT_EQ(store()->verify(soon()).error().text().find("sesame"), std::string::npos);
 
     std::string file = (std::filesystem::temp_directory_path() / "nebis-password-XXXXXX").string();

@@ -41,7 +41,10 @@ Drivers postgres_drivers() {
 DriverSettings pooled_settings(const std::string& table) {
     return {"primary",
             table,
-            {{"address", pooled_server().address()}, {"username", "app"}, {"connect-timeout-millis", "10000"}}};
+            {{"address", pooled_server().address()},
+             {"username", "app"},
+             {"password", "app-secret"},
+             {"connect-timeout-millis", "10000"}}};
 }
 
 TEST(PgBouncer, nothing_leaks_to_the_next_client) {

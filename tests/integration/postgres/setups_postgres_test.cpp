@@ -56,7 +56,7 @@ TEST(PostgresSetup, fsync_off_is_a_warning) {
 
 TEST(PostgresSetup, a_role_with_select_only_is_refused) {
     const Table table(server().options());
-    as_admin("CREATE ROLE reader LOGIN; GRANT SELECT ON ALL TABLES IN SCHEMA public TO reader");
+    as_admin(create_login("reader") + "; GRANT SELECT ON ALL TABLES IN SCHEMA public TO reader");
     expect_refused({server().address(), table.name(), "username: reader"},
                    "GRANT INSERT, UPDATE, DELETE ON " + table.name() + " TO reader;");
 }
@@ -93,16 +93,16 @@ TEST(PostgresSetup, each_missing_right_is_named) {
 
 TEST(PostgresSetup, a_read_only_role_is_refused) {
     const Table table(server().options());
-    as_admin("CREATE ROLE frozen LOGIN IN ROLE app; ALTER ROLE frozen SET default_transaction_read_only = on");
+    as_admin(create_login("frozen") + " IN ROLE app; ALTER ROLE frozen SET default_transaction_read_only = on");
     expect_refused({server().address(), table.name(), "username: frozen, create-schema: true"}, "read-only");
 }
 
 TEST(PostgresSetup, a_role_with_its_own_schema_uses_the_tables_on_its_search_path) {
     const Table first(server().options());
     ASSERT_TRUE(first.begin("k"));
-    as_admin("CREATE ROLE second LOGIN IN ROLE app; CREATE SCHEMA AUTHORIZATION second");
+    as_admin(create_login("second") + " IN ROLE app; CREATE SCHEMA AUTHORIZATION second");
     auto options = server().options();
-    options.username = "second";
+    log_in_as(options, "second");
     EXPECT_EQ(Table(options, first.name()).begin("k", 2).value().kind, BeginOutcome::Kind::in_progress);
 
     const Table created_at_start(options, "made_at_start");
@@ -251,7 +251,7 @@ TEST(PostgresSetup, a_forked_child_leaves_the_parents_connections_alone) {
 postgres::Options options_for(std::vector<std::string> addresses) {
     postgres::Options options;
     options.addresses = std::move(addresses);
-    options.username = "app";
+    log_in_as(options, "app");
     options.create_schema = true;
     options.connect_timeout = seconds(60);
     return options;

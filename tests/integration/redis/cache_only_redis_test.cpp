@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "door.hpp"
 #include "payload/cache_only.hpp"
+#include "support/redis_users.hpp"
 #include "support/servers.hpp"
 
 #include <gtest/gtest.h>
@@ -19,6 +20,7 @@ protected:
         redis::Options made;
         made.addresses = {server.address(GetParam() == "twemproxy" ? "twemproxy-proxy" : server.members().front())};
         if (GetParam() == "redis-cluster") made.topology = redis::Topology::cluster;
+        made.credentials = GetParam() == "twemproxy" ? redis_admin() : redis_lock_user();
         if (GetParam() == "redis-acl") made.credentials = {"app", "app-secret"};
         made.connect_timeout = std::chrono::seconds(20);
         made.cache_only = true;

@@ -199,6 +199,7 @@ TEST(RedisCluster, one_that_is_none_and_one_that_is_not_said_to_be) {
     RedisServer alone;
     redis::Options with;
     with.addresses = {alone.address()};
+    with.credentials = nebis::test::redis_lock_user();
     with.topology = redis::Topology::cluster;
     with.connect_timeout = seconds(5);
     const auto out = Door(with).enter("k", 1);

@@ -33,6 +33,8 @@ protected:
                               "datasources.primary.create-schema=true",
                               "lock.driver=redis",
                               "lock.address=" + redis_.address(),
+                              "lock.username=nebis-lock",
+                              "lock.password=lock-secret",
                               "lock." + lock_flag + "=true"};
         const Engine engine = Engine::make(std::move(parts)).value();
         Policy policy{.operation = "order", .key = header("Key")};

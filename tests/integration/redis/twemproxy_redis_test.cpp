@@ -14,6 +14,7 @@ std::shared_ptr<nebis::Gate> gate_behind_proxy() {
     static int number = 0;
     nebis::redis::Options options;
     options.addresses = {nebis::test::Server::shared("twemproxy").address("twemproxy-proxy")};
+    options.credentials.password = "admin-secret";
     options.key_prefix = "case" + std::to_string(++number) + ":";
     options.connect_timeout = std::chrono::seconds(10);
     return nebis::redis::gate(options).value();

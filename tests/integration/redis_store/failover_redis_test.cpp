@@ -87,7 +87,7 @@ TEST_F(RedisStoreFailover, fault_24_with_wait_replicas_no_answer_is_lost_and_no_
         fail_over();
         // The promoted one has no replica yet, so nothing counts as recorded until the old master follows it.
         failed_over = true;
-        all.replica().ask({"CONFIG", "SET", "masterauth", ""});
+        all.replica().ask({"CONFIG", "SET", "masterauth", nebis::test::redis_admin().password});
         all.master().start();
         EXPECT_TRUE(eventually([&] { return after >= 200; }, seconds(90))) << "they work on the promoted one";
         over = true;

@@ -33,7 +33,7 @@ struct SeataServers {
         mariadb.run(effects);
         mariadb.run("CREATE USER witness IDENTIFIED BY 'secret'");
         postgres.run(effects);
-        ForeignSession(group.address("seata-at-postgres")).run("CREATE ROLE witness LOGIN");
+        ForeignSession(group.address("seata-at-postgres")).run("CREATE ROLE witness LOGIN PASSWORD 'secret'");
         for (const char* grant :
              {"GRANT SELECT, DELETE ON nebis_witness TO witness", "GRANT SELECT ON undo_log TO witness"}) {
             mariadb.run(grant);
@@ -43,16 +43,17 @@ struct SeataServers {
             "driver: mysql, database: app, require-durable-commits: false, "
             "connect-timeout-millis: 20000, address: '" +
             group.address("seata-at-mariadb") + "'";
-        std::ofstream(file)
-            << "nebis:\n idempotent:\n  scope: public\n  lock-expire-millis: 4000\n"
-            << "  mode: hooked\n  transaction-hooks: tc\n  datasources:\n"
-            << "   primary: {" << mysql << ", username: nebis, password: app-secret, create-schema: true}\n"
-            << "   orders: {" << mysql << ", username: witness, password: secret}\n"
-            << "   stock: {driver: postgres, username: witness, connect-timeout-millis: 20000, address: '"
-            << group.address("seata-at-postgres") << "'}\n"
-            << "  coordinators:\n   tc: {driver: seata, address: '" << group.address(coordinator)
-            << "', timeout-millis: 30000, transaction-timeout-millis: 600000, "
-            << "witness-datasources: [orders, stock]}\n";
+        std::ofstream(file) << "nebis:\n idempotent:\n  scope: public\n  lock-expire-millis: 4000\n"
+                            << "  mode: hooked\n  transaction-hooks: tc\n  datasources:\n"
+                            << "   primary: {" << mysql
+                            << ", username: nebis, password: app-secret, create-schema: true}\n"
+                            << "   orders: {" << mysql << ", username: witness, password: secret}\n"
+                            << "   stock: {driver: postgres, username: witness, password: secret, "
+                               "connect-timeout-millis: 20000, address: '"
+                            << group.address("seata-at-postgres") << "'}\n"
+                            << "  coordinators:\n   tc: {driver: seata, address: '" << group.address(coordinator)
+                            << "', timeout-millis: 30000, transaction-timeout-millis: 600000, "
+                            << "witness-datasources: [orders, stock]}\n";
     }
 
     Server group{"seata-at", true};

@@ -44,8 +44,9 @@ protected:
         bank = shop::launch({shop::beside_me("nebis-flaky-bank"), "--port", "0", "--ledger", folder / "ledger"},
                             folder / "bank.log");
         service = shop::launch({shop::beside_me("nebis-order-service"), "--listen", "127.0.0.1:0", "--store",
-                                GetParam(), "--db", database.address(), "--redis", redis.address(), "--config",
-                                folder / "nebis.yaml", "--bank", "127.0.0.1:" + std::to_string(bank.endpoint.port)},
+                                GetParam(), "--db", database.address(), "--redis", redis.address(), "--redis-user",
+                                "nebis-lock", "--redis-password", "lock-secret", "--config", folder / "nebis.yaml",
+                                "--bank", "127.0.0.1:" + std::to_string(bank.endpoint.port)},
                                folder / "service.log");
     }
 

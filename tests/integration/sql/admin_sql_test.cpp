@@ -40,8 +40,8 @@ protected:
         made.values["connect-timeout-millis"] = "10000";
         made.values["archive"] = "true";
         made.values["create-schema"] = create_schema ? "true" : "false";
-        if (!postgres())
-            made.values.insert({{"database", "app"}, {"password", "app-secret"}, {"require-durable-commits", "false"}});
+        made.values["password"] = "app-secret";
+        if (!postgres()) made.values.insert({{"database", "app"}, {"require-durable-commits", "false"}});
         return made;
     }
     std::shared_ptr<Store> store(const std::string& user = "app", bool create_schema = false) const {
@@ -79,7 +79,8 @@ protected:
     /// A user with the privileges that requests need.
     std::string request_user() const {
         std::string user = "user_" + name_;
-        sql(either("CREATE ROLE " + user + " LOGIN", "CREATE USER " + user + " IDENTIFIED BY 'app-secret'"));
+        sql(either("CREATE ROLE " + user + " LOGIN PASSWORD 'app-secret'",
+                   "CREATE USER " + user + " IDENTIFIED BY 'app-secret'"));
         grant("SELECT, INSERT, UPDATE, DELETE", {name_, name_ + "_archive"}, user);
         grant("SELECT, INSERT, UPDATE", {"idempotent_meta", "idempotent_key_rule"}, user);
         return user;

@@ -103,6 +103,7 @@ private:
     Options both(Options options) const {
         options.addresses = {servers.address(primary), servers.address(replica)};
         options.username = "app";
+        options.password = "app-secret";
         options.create_schema = true;
         options.connect_timeout = seconds(10);
         return options;
@@ -111,7 +112,6 @@ private:
         if (postgres()) return postgres::store(both(postgres::Options{}));
         auto options = both(mysql::Options{});
         options.database = "app";
-        options.password = "app-secret";
         options.require_durable_commits = false;  // what is killed here never comes back
         return mysql::store(std::move(options));
     }

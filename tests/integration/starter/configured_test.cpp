@@ -38,9 +38,9 @@ TEST_F(ConfiguredEngine, opens_real_servers_by_url) {
     const test::Server redis("redis");
     const test::Server lock_server("redis-acl");
     const std::string lock = "fail-open: false, lock.url: 'redis://app:app%2Dsecret@" + lock_server.address() + "/0'";
-    for (const std::string& url : {"postgres://app@" + postgres.address() + "/postgres?sslmode=prefer",
+    for (const std::string& url : {"postgres://app:app-secret@" + postgres.address() + "/postgres?sslmode=prefer",
                                    "mariadb://app:app-secret@" + mariadb.address() + "/app?ssl-mode=DISABLED",
-                                   "valkey://" + redis.address() + "/1"}) {
+                                   "valkey://nebis-store:store-secret@" + redis.address() + "/1"}) {
         const std::string store =
             "datasources.primary: {create-schema: TRUE, connect-timeout-millis: 10s, url: '" + url + "'}";
         key = "order-" + std::to_string(runs);

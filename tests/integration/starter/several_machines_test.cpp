@@ -47,8 +47,8 @@ private:
         OpenOptions options;
         options.use_environment = false;
         options.sets = {"datasources.primary.address=" + Server::shared("postgres").address(),
-                        "lock.address=" + Server::shared("redis").address(), "lock.username=nebis-lock",
-                        "lock.password=lock-secret"};
+                        "datasources.primary.password=app-secret", "lock.address=" + Server::shared("redis").address(),
+                        "lock.username=nebis-lock", "lock.password=lock-secret"};
         return options;
     }
 

@@ -43,23 +43,24 @@ std::shared_ptr<Migrations> migrations_of(const std::string& driver, std::map<st
 
 Fleet on_postgres() {
     static const auto server = std::make_shared<PostgresServer>();
-    return {server,
-            postgres::store(server->options()),
-            postgres::runner(postgres::Database(server->options())),
-            [] {
-                const auto session = std::make_shared<ForeignSession>(server->address());
-                return Dialect{.run = [session](const std::string& sql) { return session->run(sql); },
-                               .before_bytes = "'\\x",
-                               .after_bytes = "'::bytea",
-                               .before_hex = "encode(",
-                               .after_hex = ", 'hex')",
-                               .micros = "(extract(epoch FROM clock_timestamp()) * 1000000)::int8",
-                               .insert = "INSERT",
-                               .or_nothing = " ON CONFLICT DO NOTHING"};
-            },
-            migrations_of("postgres", {{"address", server->address()}, {"username", "app"}}),
-            "DROP INDEX idempotent_record_listing",
-            "6112182486700846634"};
+    return {
+        server,
+        postgres::store(server->options()),
+        postgres::runner(postgres::Database(server->options())),
+        [] {
+            const auto session = std::make_shared<ForeignSession>(server->address());
+            return Dialect{.run = [session](const std::string& sql) { return session->run(sql); },
+                           .before_bytes = "'\\x",
+                           .after_bytes = "'::bytea",
+                           .before_hex = "encode(",
+                           .after_hex = ", 'hex')",
+                           .micros = "(extract(epoch FROM clock_timestamp()) * 1000000)::int8",
+                           .insert = "INSERT",
+                           .or_nothing = " ON CONFLICT DO NOTHING"};
+        },
+        migrations_of("postgres", {{"address", server->address()}, {"username", "app"}, {"password", "app-secret"}}),
+        "DROP INDEX idempotent_record_listing",
+        "6112182486700846634"};
 }
 
 Fleet on_mariadb() {

@@ -30,7 +30,7 @@ public final class Branch {
         DataSource mariadb = new MariaDbDataSource(
                 "jdbc:mariadb://127.0.0.1:" + arguments[1] + "/app?user=app&password=app-secret");
         PGSimpleDataSource postgres = new PGSimpleDataSource();
-        postgres.setUrl("jdbc:postgresql://127.0.0.1:" + arguments[2] + "/postgres?user=app");
+        postgres.setUrl("jdbc:postgresql://127.0.0.1:" + arguments[2] + "/postgres?user=app&password=app-secret");
         String witness = Files.readString(Path.of(arguments[3]));
         run(mariadb, witness, UNDO_LOG.formatted("LONGBLOB", "DATETIME(6)"));
         run(postgres, witness, UNDO_LOG.formatted("BYTEA", "TIMESTAMP"));

@@ -15,7 +15,8 @@ spring:
   datasource:
     url: jdbc:postgresql://${NEBIS_TEST_POSTGRES}/postgres?socketTimeout=600
     username: app
-  data.redis.url: redis://${NEBIS_TEST_REDIS}
+    password: app-secret
+  data.redis.url: redis://nebis-lock:lock-secret@${NEBIS_TEST_REDIS}
 ---
 spring:
   config.activate.on-profile: sharding
@@ -29,3 +30,4 @@ nebis.idempotent:
   datasources.primary:
     url: jdbc:postgresql://${NEBIS_TEST_POSTGRES}/postgres
     username: app
+    password: app-secret

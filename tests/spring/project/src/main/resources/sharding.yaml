@@ -3,6 +3,7 @@ dataSources:
     dataSourceClassName: com.zaxxer.hikari.HikariDataSource
     jdbcUrl: jdbc:postgresql://$${NEBIS_TEST_POSTGRES::}/postgres
     username: app
+    password: app-secret
 rules:
   - !SHARDING
     tables:

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 class SharedRedisTest {
     @Test
     void servicesWithTheirOwnDatabasesCanShareRedis() {
-        String redis = "spring.data.redis.url=redis://" + System.getenv("NEBIS_TEST_REDIS");
+        String redis = "spring.data.redis.url=redis://nebis-lock:lock-secret@" + System.getenv("NEBIS_TEST_REDIS");
         try (App one = App.start(List.of(Shop.class), redis);
                 App other = App.start(List.of(Shop.class), redis, "spring.datasource.url=" + App.MARIADB)) {
             assertThat(one.bean(Shop.class).create("k1")).isNotEqualTo(other.bean(Shop.class).create("k1"));

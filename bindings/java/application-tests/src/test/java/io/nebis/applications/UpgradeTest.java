@@ -20,7 +20,7 @@ class UpgradeTest {
 
     @Test
     void noRetryRunsAgainOrIsAMismatch() {
-        DataSource database = new DriverManagerDataSource(App.POSTGRES, "app", "");
+        DataSource database = new DriverManagerDataSource(App.POSTGRES, "app", "app-secret");
         App.start(List.of()).close();
         new ResourceDatabasePopulator(new ClassPathResource("records-0.2.0.sql")).execute(database);
         new JdbcTemplate(database).update("UPDATE idempotent_record SET expire_time = ? WHERE biz_type LIKE 'up%'",

@@ -40,7 +40,7 @@ class ChoiceTest {
         String url = Databases.url(server);
         HikariDataSource pool = Databases.hikari(url + (server.equals("mysql") ? "?characterEncoding=latin1" : ""), 1);
         if (server.equals("postgres")) {
-            Databases.observer(url + "?user=admin").execute("CREATE SCHEMA IF NOT EXISTS first AUTHORIZATION app");
+            Databases.administrator(url).execute("CREATE SCHEMA IF NOT EXISTS first AUTHORIZATION app");
         }
         pool.setConnectionInitSql(server.equals("postgres") ? "SET search_path = first, public"
                 : "SET time_zone = '+08:00'");
@@ -78,7 +78,7 @@ class ChoiceTest {
     @Test
     void aSchemaOfItsOwn() {
         String url = Databases.url("postgres");
-        Databases.observer(url + "?user=admin").execute("CREATE SCHEMA IF NOT EXISTS shop AUTHORIZATION app");
+        Databases.administrator(url).execute("CREATE SCHEMA IF NOT EXISTS shop AUTHORIZATION app");
         try (Shop shop = Shop.start(Databases.hikari(url + "?currentSchema=shop", 1), Shop.AUTO)) {
             shop.orders().pay("a");
             assertThat(shop.statuses(Databases.observer(url + "?currentSchema=shop"))).containsExactly(Shop.SUCCESS);

@@ -72,6 +72,10 @@ final class Databases {
         return new JdbcTemplate(new DriverManagerDataSource(url, USER, PASSWORD));
     }
 
+    static JdbcTemplate administrator(String url) {
+        return new JdbcTemplate(new DriverManagerDataSource(url, "admin", "admin-secret"));
+    }
+
     /** Like all these pools, it has auto-commit off. */
     static HikariDataSource hikari(String url, int size) {
         HikariDataSource pool = new HikariDataSource();

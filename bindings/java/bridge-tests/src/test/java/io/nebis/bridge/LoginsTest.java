@@ -27,7 +27,6 @@ import org.springframework.cloud.context.config.annotation.RefreshScope;
 import org.springframework.context.annotation.Bean;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
-import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.util.StringUtils;
 
@@ -35,14 +34,15 @@ import org.springframework.util.StringUtils;
 @Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class LoginsTest {
     private static JdbcTemplate administrator(String server) {
-        return new JdbcTemplate(new DriverManagerDataSource(Databases.url(server), "admin", "admin-secret"));
+        return Databases.administrator(Databases.url(server));
     }
 
-    /** The test server for PostgreSQL checks no passwords, so each login is a new user, as with Vault. */
+    /** Each login is a new user, as with Vault. */
     private static String createUser(String server) {
         String user = Shop.unique();
         if (server.equals("postgres")) {
-            administrator(server).execute("CREATE ROLE " + user + " LOGIN SUPERUSER");
+            administrator(server).execute("CREATE ROLE " + user + " LOGIN PASSWORD 'p" + user + "' IN ROLE app");
+            administrator(server).execute("ALTER ROLE " + user + " SET role = app");
         } else {
             administrator(server).execute("CREATE USER " + user + " IDENTIFIED BY 'p" + user + "'");
             administrator(server).execute("GRANT ALL ON app.* TO " + user);
@@ -124,7 +124,7 @@ class LoginsTest {
         String user = Shop.unique();
         JdbcTemplate admin = administrator(server);
         if (server.equals("postgres")) {
-            admin.execute("CREATE ROLE " + user + " LOGIN IN ROLE app");
+            admin.execute("CREATE ROLE " + user + " LOGIN PASSWORD 'p" + user + "' IN ROLE app");
         } else {
             admin.execute("CREATE USER " + user + " IDENTIFIED BY 'p" + user + "'");
             admin.queryForList("SHOW TABLES", String.class)
@@ -228,7 +228,8 @@ class LoginsTest {
         String role = server.equals("postgres") ? "app" : Shop.unique();
         String[] properties = createTables(server, "auto");
         if (server.equals("postgres")) {
-            administrator(server).execute("CREATE ROLE " + user + " LOGIN NOINHERIT IN ROLE app");
+            administrator(server).execute("CREATE ROLE " + user + " LOGIN PASSWORD 'p" + user
+                    + "' NOINHERIT IN ROLE app");
         } else {
             administrator(server).batchUpdate("CREATE ROLE " + role, "GRANT ALL ON app.* TO " + role,
                     "CREATE USER " + user + " IDENTIFIED BY 'p" + user + "'", "GRANT SHOW VIEW ON app.* TO " + user,
@@ -271,8 +272,8 @@ class LoginsTest {
     @ParameterizedTest
     @ValueSource(strings = {"native", "application"})
     void pgpoolSendsNoReadToTheStandby(String connections) {
-        new JdbcTemplate(new DriverManagerDataSource(Databases.url("postgres",
-                Databases.address("postgres_pgpool_replica")), "admin", "")).execute("SELECT pg_wal_replay_pause()");
+        Databases.administrator(Databases.url("postgres", Databases.address("postgres_pgpool_replica")))
+                .execute("SELECT pg_wal_replay_pause()");
         String url = Databases.url("postgres", Databases.address("postgres_pgpool_pooler"));
         assertThat(Databases.observer(url).queryForObject("SHOW transaction_read_only", String.class)).isEqualTo("on");
         try (Shop shop = Shop.start(Databases.hikari(url, 2), "nebis.connections=" + connections,

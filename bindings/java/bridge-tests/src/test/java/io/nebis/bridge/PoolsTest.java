@@ -204,7 +204,8 @@ class PoolsTest {
             @Override
             public Connection getConnection() throws SQLException {
                 Connection connection =
-                        new DriverManagerDataSource(Databases.url("postgres"), Databases.USER, "").getConnection();
+                        new DriverManagerDataSource(Databases.url("postgres"), Databases.USER, Databases.PASSWORD)
+                                .getConnection();
                 lent.add(connection);
                 return connection;
             }

@@ -10,6 +10,7 @@ import org.springframework.data.redis.connection.RedisSentinelConfiguration;
 import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
 import org.springframework.data.redis.connection.jedis.JedisConnectionFactory;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
+import redis.clients.jedis.Jedis;
 
 /** Hosts for the conformance suites, with the rights that the manual lists for a "lock" or a "store". */
 final class RedisHosts {
@@ -18,6 +19,8 @@ final class RedisHosts {
     static Host create(String client, String topology, String role, String address) {
         var single = login(new RedisStandaloneConfiguration("127.0.0.1", port(address)), role);
         var sentinel = login(new RedisSentinelConfiguration("nebis", Set.of(address)), role);
+        sentinel.setSentinelUsername("nebis-sentinel");
+        sentinel.setSentinelPassword("sentinel-secret");
         var cluster = login(new RedisClusterConfiguration(Set.of(address)), role);
         boolean jedis = client.equals("jedis");
         return ClientFactory.of(switch (topology) {
@@ -31,7 +34,14 @@ final class RedisHosts {
         return Integer.parseInt(address.split(":")[1]);
     }
 
-    private static <T extends WithAuthentication> T login(T servers, String role) {
+    /** A connection with all rights, to inspect and disturb the server. */
+    static Jedis administrator(String address) {
+        Jedis jedis = new Jedis("127.0.0.1", port(address), 60_000);
+        jedis.auth("default", "admin-secret");
+        return jedis;
+    }
+
+    static <T extends WithAuthentication> T login(T servers, String role) {
         servers.setUsername("nebis-" + role);
         servers.setPassword(role + "-secret");
         return servers;

@@ -34,6 +34,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.data.redis.connection.RedisConfiguration;
 import org.springframework.data.redis.connection.RedisConnection;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
+import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
 import org.springframework.data.redis.connection.jedis.JedisConnectionFactory;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 import org.springframework.data.redis.connection.lettuce.RedisCredentialsProviderFactory;
@@ -47,13 +48,11 @@ import redis.clients.jedis.params.ClientKillParams;
 @ExtendWith(OutputCaptureExtension.class)
 class RedisTest {
     private static final String REDIS = System.getenv("NEBIS_TEST_REDIS");
-    private static final String[] STORE_USER = {"spring.data.redis.username=nebis-store",
-        "spring.data.redis.password=store-secret"};
     private static final String MEMORY = "nebis.idempotent.datasources.primary.driver=memory";
     private static final String LOCK = "nebis.idempotent.lock.driver=redis";
 
     private final String prefix = Shop.unique();
-    private final Jedis observer = new Jedis("127.0.0.1", RedisHosts.port(REDIS), 60_000);
+    private final Jedis observer = RedisHosts.administrator(REDIS);
 
     @ImportAutoConfiguration(SslAutoConfiguration.class)
     static class Bundles { }
@@ -81,7 +80,8 @@ class RedisTest {
     static class FactoryInCode {
         @Bean
         LettuceConnectionFactory factory() {
-            return new LettuceConnectionFactory("127.0.0.1", RedisHosts.port(REDIS));
+            return new LettuceConnectionFactory(
+                    RedisHosts.login(new RedisStandaloneConfiguration("127.0.0.1", RedisHosts.port(REDIS)), "store"));
         }
     }
 
@@ -101,7 +101,8 @@ class RedisTest {
                         "spring.data.redis.client-type=" + client, "spring.data.redis.timeout=10m");
         if (address != null) {
             builder.properties("spring.data.redis.host=127.0.0.1",
-                    "spring.data.redis.port=" + RedisHosts.port(address));
+                    "spring.data.redis.port=" + RedisHosts.port(address), "spring.data.redis.username=nebis-store",
+                    "spring.data.redis.password=store-secret");
         }
         return client.equals("sockets") ? builder : builder.sources(Clients.class);
     }
@@ -120,7 +121,7 @@ class RedisTest {
     @ParameterizedTest
     @CsvSource({"lettuce,LettuceConnectionFactory", "jedis,JedisConnectionFactory", "sockets,Java sockets"})
     void sharesRecordsAndLocksWithANativeInstance(String client, String origin, CapturedOutput log) {
-        String[] common = {LOCK, "spring.data.redis.url=redis://" + REDIS + "/3",
+        String[] common = {LOCK, "spring.data.redis.url=redis://nebis-both:both-secret@" + REDIS + "/3",
             "nebis.idempotent.duplicate-handler=wait", "nebis.idempotent.wait-millis=60s"};
         try (Shop bridged = start(application(client, null), common);
                 Shop other = start(application("sockets", null).properties(common), "nebis.connections=native")) {
@@ -198,7 +199,7 @@ class RedisTest {
     @ParameterizedTest
     @ValueSource(strings = {"lettuce", "jedis"})
     void aLostReplyNeitherBlocksNorRepeatsARequest(String client) throws Exception {
-        try (Relay relay = new Relay(REDIS); Shop shop = start(application(client, relay.address()), STORE_USER)) {
+        try (Relay relay = new Relay(REDIS); Shop shop = start(application(client, relay.address()))) {
             relay.loseReply("order-17", () -> true);
             String receipt = shop.orders().ship("order-17");
             assertThat(relay.hasLostReply()).isTrue();
@@ -225,8 +226,10 @@ class RedisTest {
     @ParameterizedTest
     @ValueSource(strings = {"lettuce", "jedis"})
     void ignoresTheCallersTransactionFullPoolAndInterrupt(String client) {
+        observer.aclSetUser(prefix, "on", ">secret", "~*", "+@all");  // the application's own commands need more
         try (Shop shop = start(application(client, REDIS), "spring.data.redis.jedis.pool.max-active=1",
-                "spring.data.redis.lettuce.pool.max-active=2")) {
+                "spring.data.redis.lettuce.pool.max-active=2", "spring.data.redis.username=" + prefix,
+                "spring.data.redis.password=secret")) {
             RedisConnectionFactory factory = shop.context().getBean(RedisConnectionFactory.class);
             RedisConnection callers = RedisConnectionUtils.bindConnection(factory);
             callers.multi();
@@ -264,7 +267,7 @@ class RedisTest {
     @ParameterizedTest
     @ValueSource(strings = {"lettuce", "jedis"})
     void startUpNamesWhatIsWrong(String client) throws Exception {
-        assertThatThrownBy(() -> start(application(client, REDIS), STORE_USER[0], "spring.data.redis.password=typo"))
+        assertThatThrownBy(() -> start(application(client, REDIS), "spring.data.redis.password=typo"))
                 .hasStackTraceContaining("rejected the user name or password");
         try (Relay relay = new Relay(REDIS)) {
             relay.set(Relay.State.DOWN);
@@ -284,6 +287,7 @@ class RedisTest {
     @CsvSource({"lock,memory,lock", "store,redis,datasources.primary"})
     void aCredentialsProviderIsUsedWithoutASetting(String role, String store, String section) {
         try (Shop shop = start(application("lettuce", REDIS).sources(Tokens.class), Shop.AUTO, "role=" + role,
+                "spring.data.redis.username=", "spring.data.redis.password=",
                 "nebis.idempotent.datasources.primary.driver=" + store, "nebis.idempotent.fail-open=false")) {
             assertThat(shop.context().getBean(NebisSettings.class).usesHost(section)).isTrue();
             assertThat(observer.clientList()).containsPattern("name=nebis .*user=nebis-" + role);

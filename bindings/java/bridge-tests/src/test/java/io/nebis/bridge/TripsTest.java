@@ -32,7 +32,7 @@ class TripsTest {
     private static final int REQUESTS = 30;
 
     private final String name = Shop.unique();
-    private final Jedis cache = new Jedis("127.0.0.1", RedisHosts.port(REDIS), 60_000);
+    private final Jedis cache = RedisHosts.administrator(REDIS);
     private Relay database;
     private Relay redis;
     private ConfigurableApplicationContext context;
@@ -81,7 +81,8 @@ class TripsTest {
                 .properties("spring.datasource.url=" + Databases.url(server, database.address()),
                         "spring.datasource.username=app", "spring.datasource.password=app-secret",
                         "spring.datasource.hikari.maximum-pool-size=4",
-                        "spring.data.redis.url=redis://" + redis.address(), "nebis.idempotent.defaults=0.5",
+                        "spring.data.redis.url=redis://nebis-lock:lock-secret@" + redis.address(),
+                        "nebis.idempotent.defaults=0.5",
                         "nebis.idempotent.datasources.primary.create-schema=true",
                         "nebis.idempotent.table-name=" + name, "nebis.idempotent.service=" + name,
                         "nebis.idempotent.key-prefix=" + name, "nebis.idempotent.local-cache-millis=0",

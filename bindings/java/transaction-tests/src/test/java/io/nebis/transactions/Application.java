@@ -33,7 +33,7 @@ public class Application {
 
         String url() {
             return pattern.formatted(Objects.requireNonNull(System.getenv("NEBIS_TEST_" + name()),
-                    "run the tests under `tools/servers run mariadb mysql postgres --`"));
+                    "run the tests under `tools/servers run --strict mariadb mysql postgres --`"));
         }
     }
 
@@ -48,6 +48,7 @@ public class Application {
                         "spring.data.jpa.repositories.enabled=false",
                         "spring.autoconfigure.exclude=" + (jpa ? "" : HibernateJpaAutoConfiguration.class.getName()),
                         "nebis.idempotent.table-name=tx_record", "nebis.idempotent.service=" + folder.getFileName(),
+                        "nebis.idempotent.limits.start-timeout-millis=60s", "nebis.idempotent.budget-millis=9s",
                         "nebis.idempotent.datasources.primary.create-schema=true",
                         "nebis.idempotent.datasources.file.url=jdbc:sqlite:" + folder.resolve("records.db"),
                         "nebis.idempotent.datasources.file.create-schema=true");

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.nebis.transactions.Fixture.Status;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.springframework.dao.DataIntegrityViolationException;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -20,8 +21,10 @@ class PostgresInsideTest extends InsideCases {
     /** The other tests store different key rules for {@link Invoices}. */
     private static String createDatabase() {
         String url = Application.Server.POSTGRES.url();
-        new JdbcTemplate(new DriverManagerDataSource(url + "?user=admin")).execute("CREATE DATABASE inside OWNER app");
-        return url.replace("/postgres", "/inside");
+        String name = "inside_" + UUID.randomUUID().toString().replace("-", "");
+        new JdbcTemplate(new DriverManagerDataSource(url, "admin", "admin-secret"))
+                .execute("CREATE DATABASE " + name + " OWNER app");
+        return url.replace("/postgres", "/" + name);
     }
 
     @Override

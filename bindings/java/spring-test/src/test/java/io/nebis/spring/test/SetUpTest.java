@@ -121,8 +121,9 @@ class SetUpTest {
     @Test
     void aWriteToAnotherDatabaseFollowsItsMark() {
         application.withUserConfiguration(Plain.class).withBean(AboveService.class).withPropertyValues(
-                "nebis.idempotent.datasources.primary.url=postgres://app@" + System.getenv("NEBIS_TEST_POSTGRES")
-                        + "/postgres", "nebis.idempotent.table-name=crash_elsewhere").run(context -> {
+                "nebis.idempotent.datasources.primary.url=postgres://app:app-secret@"
+                        + System.getenv("NEBIS_TEST_POSTGRES") + "/postgres",
+                "nebis.idempotent.table-name=crash_elsewhere").run(context -> {
             JdbcTemplate jdbc = context.getBean(JdbcTemplate.class);
             jdbc.execute("CREATE TABLE ledger (cents INT)");
             CrashReport report = context.getBean(CrashTest.class).of(context.getBean(AboveService.class)::book)

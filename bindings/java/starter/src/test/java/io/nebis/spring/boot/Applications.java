@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import io.nebis.jni.NativeEngine;
 import io.nebis.spring.Idempotent;
 import io.nebis.spring.core.IdempotentConfiguration;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -16,8 +18,12 @@ import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.autoconfigure.aop.AopAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.core.env.MapPropertySource;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /** Starts small applications with only the auto-configurations that a test names. */
 public final class Applications {
@@ -50,7 +56,30 @@ public final class Applications {
     public static SpringApplicationBuilder builder(Class<?>... sources) {
         return new SpringApplicationBuilder(sources).sources(Starter.class, Payments.class).web(WebApplicationType.NONE)
                 .bannerMode(Banner.Mode.OFF).logStartupInfo(false).registerShutdownHook(false)
-                .properties(NEWEST_DEFAULTS, EXTERNAL);
+                .properties(NEWEST_DEFAULTS, EXTERNAL).initializers(Applications::addPatience);
+    }
+
+    /** Gives a store on a busy machine more time. A test about a limit sets it, and then keeps its own value. */
+    public static void addPatience(ConfigurableApplicationContext context) {
+        Binder binder = Binder.get(context.getEnvironment());
+        if (binder.bind("nebis.idempotent.datasources.primary.driver", String.class).orElse("").equals("memory")) {
+            return;
+        }
+        Map<String, Object> limits = new HashMap<>(Map.of("nebis.idempotent.limits.start-timeout-millis", "60s"));
+        if (!binder.bind("nebis.idempotent.lock-expire-millis", String.class).isBound()) {
+            limits.put("nebis.idempotent.budget-millis", "9s");  // it must be shorter than the lease
+        }
+        limits.keySet().removeIf(name -> binder.bind(name, String.class).isBound());
+        context.getEnvironment().getPropertySources().addLast(new MapPropertySource("patience", limits));
+    }
+
+    /** Creates a PostgreSQL database that no other test uses, and returns its JDBC URL. */
+    public static String newPostgresDatabase() {
+        String server = "jdbc:postgresql://" + server("POSTGRES");
+        String name = "test_" + UUID.randomUUID().toString().replace("-", "");
+        new JdbcTemplate(new DriverManagerDataSource(server + "/postgres", "admin", "admin-secret"))
+                .execute("CREATE DATABASE " + name + " OWNER app");
+        return server + "/" + name;
     }
 
     public static ConfigurableApplicationContext start(String... properties) {

@@ -21,7 +21,6 @@ import org.springframework.boot.autoconfigure.data.redis.RedisConnectionDetails;
 import org.springframework.boot.autoconfigure.jdbc.JdbcConnectionDetails;
 import org.springframework.boot.autoconfigure.sql.init.SqlInitializationAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
-import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 import org.springframework.jdbc.datasource.lookup.IsolationLevelDataSourceRouter;
@@ -61,7 +60,8 @@ class ConnectionsTest {
 
     @Test
     void usesAWrappedDataSourceBeanByName() {
-        DataSource orders = new TransactionAwareDataSourceProxy(new DriverManagerDataSource(postgres(), "app", ""));
+        DataSource orders = new TransactionAwareDataSourceProxy(
+                new DriverManagerDataSource(postgres(), "app", "app-secret"));
         Applications.assertSharesRecords(() -> with("orders", orders).properties(
                 "nebis.idempotent.datasource-name=orders", "nebis.idempotent.datasources.orders.create-schema=true"));
     }
@@ -69,12 +69,13 @@ class ConnectionsTest {
     @Test
     void usesConnectionDetailsBeans() {
         record Jdbc(String getJdbcUrl, String getUsername, String getPassword) implements JdbcConnectionDetails { }
-        record Redis(Standalone getStandalone) implements RedisConnectionDetails { }
-        Applications.assertSharesRecords(() -> with("jdbc", new Jdbc(postgres(), "app", null))
+        record Redis(String getUsername, String getPassword, Standalone getStandalone)
+                implements RedisConnectionDetails { }
+        Applications.assertSharesRecords(() -> with("jdbc", new Jdbc(postgres(), "app", "app-secret"))
                 .properties(Applications.CREATE_SCHEMA, "spring.datasource.url=jdbc:h2:mem:unused"));
         String[] address = Applications.server("REDIS").split(":");
-        Applications.assertUsesRedisLocks(with("redis",
-                new Redis(RedisConnectionDetails.Standalone.of(address[0], Integer.parseInt(address[1]), 2))));
+        Applications.assertUsesRedisLocks(with("redis", new Redis("nebis-lock", "lock-secret",
+                RedisConnectionDetails.Standalone.of(address[0], Integer.parseInt(address[1]), 2))));
     }
 
     @Test
@@ -87,7 +88,8 @@ class ConnectionsTest {
     void storesRecordsInRedisWhenThereIsNoDatabase() {
         String[] address = Applications.server("REDIS").split(":");
         Applications.assertSharesRecords(() -> Applications.builder().properties("spring.data.redis.host=" + address[0],
-                "spring.data.redis.port=" + address[1], "spring.data.redis.database=3"));
+                "spring.data.redis.port=" + address[1], "spring.data.redis.database=3",
+                "spring.data.redis.username=nebis-store", "spring.data.redis.password=store-secret"));
     }
 
     @Test
@@ -168,9 +170,7 @@ class ConnectionsTest {
 
     @Test
     void aMissingTableStopsTheStartAndTheJarsScriptsCreateIt() {
-        new JdbcTemplate(new DriverManagerDataSource(postgres(), "admin", ""))
-                .execute("CREATE DATABASE scripts OWNER app");
-        DataSource empty = new DriverManagerDataSource(postgres().replaceFirst("postgres$", "scripts"), "app", "");
+        DataSource empty = new DriverManagerDataSource(Applications.newPostgresDatabase(), "app", "app-secret");
         String scripts = "classpath:META-INF/nebis/sql/postgres/";
         assertThat(Applications.failure(with("dataSource", empty))).contains("a table is missing",
                 "nebis.idempotent.datasources.primary.create-schema=true", scripts + "schema.sql");

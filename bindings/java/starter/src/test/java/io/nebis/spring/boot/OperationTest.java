@@ -86,11 +86,13 @@ class OperationTest {
 
     @Test
     void healthFollowsTheStore() {
-        String server = "jdbc:postgresql://" + Applications.server("POSTGRES");
-        JdbcTemplate admin = new JdbcTemplate(new DriverManagerDataSource(server + "/postgres", "admin", ""));
-        admin.execute("CREATE DATABASE health OWNER app");
+        String url = Applications.newPostgresDatabase();
+        String name = url.substring(url.lastIndexOf('/') + 1);
+        JdbcTemplate admin = new JdbcTemplate(
+                new DriverManagerDataSource(url.replace(name, "postgres"), "admin", "admin-secret"));
         try (var context = Applications.start(Applications.CREATE_SCHEMA, "spring.datasource.username=app",
-                "spring.datasource.url=" + server + "/health", "nebis.idempotent.breaker.open-millis=50")) {
+                "spring.datasource.password=app-secret", "spring.datasource.url=" + url,
+                "nebis.idempotent.breaker.open-millis=50")) {
             HealthIndicator health = context.getBean("nebisHealthIndicator", HealthIndicator.class);
             Applications.Payments payments = context.getBean(Applications.Payments.class);
             Callable<Status> afterARequest = () -> {
@@ -98,11 +100,11 @@ class OperationTest {
                 return health.getHealth(true).getStatus();
             };
             assertThat(health.health().getStatus()).isEqualTo(Status.UP);
-            admin.execute("ALTER DATABASE health ALLOW_CONNECTIONS false");
-            admin.execute("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = 'health'");
+            admin.execute("ALTER DATABASE " + name + " ALLOW_CONNECTIONS false");
+            admin.queryForList("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = ?", name);
             await().atMost(PATIENCE).until(afterARequest, Status.DOWN::equals);
             assertThat(health.health().getDetails()).containsEntry("unavailable", List.of("primary"));
-            admin.execute("ALTER DATABASE health ALLOW_CONNECTIONS true");
+            admin.execute("ALTER DATABASE " + name + " ALLOW_CONNECTIONS true");
             await().atMost(PATIENCE).until(afterARequest, Status.UP::equals);
         }
     }

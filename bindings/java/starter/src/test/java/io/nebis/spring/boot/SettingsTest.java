@@ -156,7 +156,7 @@ class SettingsTest {
         Applications.assertSharesRecords(() -> Applications.builder().properties(file, Applications.CREATE_SCHEMA,
                 "spring.datasource.url=jdbc:mysql://" + Applications.server("MARIADB") + "/app?useUnicode=true",
                 "spring.datasource.username=app", "spring.datasource.password=app-secret",
-                "spring.data.redis.url=redis://" + Applications.server("REDIS")));
+                "spring.data.redis.url=redis://nebis-lock:lock-secret@" + Applications.server("REDIS")));
     }
 
     @Test

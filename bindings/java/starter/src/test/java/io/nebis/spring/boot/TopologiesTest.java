@@ -26,6 +26,18 @@ class TopologiesTest {
                 .collect(Collectors.joining(","));
     }
 
+    private static String[] login(String role) {
+        return new String[] {"spring.data.redis.username=nebis-" + role,
+            "spring.data.redis.password=" + role + "-secret"};
+    }
+
+    private static String[] sentinels() {
+        return new String[] {"spring.data.redis.sentinel.master=nebis",
+            "spring.data.redis.sentinel.nodes=" + nodes("REDIS_SENTINEL"),
+            "spring.data.redis.sentinel.username=nebis-sentinel",
+            "spring.data.redis.sentinel.password=sentinel-secret"};
+    }
+
     @Test
     void redisWithAUser() {
         Applications.assertUsesRedisLocks(Applications.builder().properties("spring.data.redis.host=127.0.0.1",
@@ -36,31 +48,29 @@ class TopologiesTest {
     @Test
     void redisWithAnSslBundle() {
         Applications.assertUsesRedisLocks(Applications.builder(Bundles.class).properties(
-                "spring.data.redis.url=redis://" + Applications.server("REDIS_TLS"),
+                "spring.data.redis.url=redis://nebis-lock:lock-secret@" + Applications.server("REDIS_TLS"),
                 "spring.data.redis.ssl.bundle=redis",
                 "spring.ssl.bundle.pem.redis.truststore.certificate=file:" + Applications.server("REDIS_TLS_CA")));
     }
 
     @Test
     void redisSentinel() {
-        Applications.assertUsesRedisLocks(Applications.builder().properties("spring.data.redis.sentinel.master=nebis",
-                "spring.data.redis.sentinel.nodes=" + nodes("REDIS_SENTINEL")));
+        Applications.assertUsesRedisLocks(Applications.builder().properties(sentinels()).properties(login("lock")));
     }
 
     @Test
     void redisCluster() {
-        Applications.assertUsesRedisLocks(Applications.builder()
+        Applications.assertUsesRedisLocks(Applications.builder().properties(login("lock"))
                 .properties("spring.data.redis.cluster.nodes=" + nodes("REDIS_CLUSTER")));
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"lettuce", "jedis"})
     void redisGroupsThroughTheApplicationsClient(String client) {
-        String[] sentinel = {"spring.data.redis.sentinel.master=nebis",
-            "spring.data.redis.sentinel.nodes=" + nodes("REDIS_SENTINEL")};
         String[] cluster = {"spring.data.redis.cluster.nodes=" + nodes("REDIS_CLUSTER")};
-        for (String[] group : List.of(sentinel, cluster)) {
+        for (String[] group : List.of(sentinels(), cluster)) {
             Applications.assertSharesRecords(() -> Applications.builder(Clients.class).properties(group)
+                    .properties(login("store"))
                     .properties("nebis.connections=application", "spring.data.redis.client-type=" + client));
         }
     }

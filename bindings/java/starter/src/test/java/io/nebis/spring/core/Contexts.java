@@ -26,7 +26,8 @@ final class Contexts {
     static SpringApplicationBuilder of(Class<?>... beans) {
         return new SpringApplicationBuilder(beans).sources(Starter.class).web(WebApplicationType.NONE)
                 .bannerMode(Banner.Mode.OFF).logStartupInfo(false).registerShutdownHook(false)
-                .properties(Applications.NEWEST_DEFAULTS, Applications.EXTERNAL);
+                .properties(Applications.NEWEST_DEFAULTS, Applications.EXTERNAL)
+                .initializers(Applications::addPatience);
     }
 
     static SpringApplicationBuilder inMemory(Class<?>... beans) {

@@ -41,7 +41,7 @@ class StepDeclarationsTest {
         @Bean
         DataSource dataSource() {
             return new DriverManagerDataSource("jdbc:postgresql://" + Applications.server("POSTGRES") + "/postgres",
-                    "app", "");
+                    "app", "app-secret");
         }
     }
 

@@ -53,8 +53,6 @@ import org.springframework.boot.autoconfigure.transaction.TransactionAutoConfigu
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
-import org.springframework.jdbc.core.JdbcTemplate;
-import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.transaction.annotation.Transactional;
 
 @Tag("brokers")
@@ -270,16 +268,14 @@ class RabbitListenerTest extends BrokerCases {
 
     @Test
     void aListenerWithClaimInsideRunsEachMessageOnce() {
-        String server = "jdbc:postgresql://" + Applications.server("POSTGRES");
-        new JdbcTemplate(new DriverManagerDataSource(server + "/postgres?user=admin"))
-                .execute("CREATE DATABASE inside OWNER app");
-        String url = server + "/inside";
+        String url = Applications.newPostgresDatabase();
         effects.nextRun.put("a", () -> {
             throw new IllegalStateException("rolls back");
         });
         try (var context = start(with(OneCommit.class).sources(Transactions.class), "spring.datasource.url=" + url,
-                "spring.datasource.username=app", "nebis.idempotent.datasources.primary.url=" + url,
-                "nebis.idempotent.datasources.primary.username=app")) {
+                "spring.datasource.username=app", "spring.datasource.password=app-secret",
+                "nebis.idempotent.datasources.primary.url=" + url, "nebis.idempotent.datasources.primary.username=app",
+                "nebis.idempotent.datasources.primary.password=app-secret")) {
             send("a", "a", "a", "b");
             awaitDoneInAnyOrder("a", "b");
             awaitAnswers(context, "replayed", 1);
@@ -317,7 +313,7 @@ class RabbitListenerTest extends BrokerCases {
 
     @Test
     void onlyBadMessagesAreParked() throws Exception {
-        jdbcUrl = "jdbc:postgresql://" + Applications.server("POSTGRES") + "/postgres?user=app";
+        jdbcUrl = "jdbc:postgresql://" + Applications.server("POSTGRES") + "/postgres?user=app&password=app-secret";
         try (var context = start(plainApplication())) {
             assertParksOnlyBadMessages(context);
             assertThat(channel.messageCount(destination + ".dead-letter")).isZero();

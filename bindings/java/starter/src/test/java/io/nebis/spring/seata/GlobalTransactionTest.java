@@ -64,7 +64,7 @@ class GlobalTransactionTest extends DeclaredMethodCases {
     private static final Runnable NOTHING = () -> { };
     private static final List<Object> EVENTS = new CopyOnWriteArrayList<>();
     private static final String URL = "jdbc:postgresql://" + System.getenv("NEBIS_TEST_POSTGRES") + "/postgres";
-    private static final DataSource DATABASE = new DriverManagerDataSource(URL, "app", "");
+    private static final DataSource DATABASE = new DriverManagerDataSource(URL, "app", "app-secret");
     static final JdbcTemplate PLAIN = new JdbcTemplate(DATABASE);
     private static ConfigurableApplicationContext context;
     private static Orders orders;
@@ -214,7 +214,8 @@ class GlobalTransactionTest extends DeclaredMethodCases {
                 })
                 .properties("spring.datasource.url=" + URL, "nebis.idempotent.mode=execute",
                         "nebis.connections=application",  // the records must stay out of the proxy's branches
-                        "spring.datasource.username=app", "nebis.idempotent.lock.driver=none",
+                        "spring.datasource.username=app", "spring.datasource.password=app-secret",
+                        "nebis.idempotent.lock.driver=none",
                         "nebis.idempotent.datasources.primary.create-schema=true", "nebis.seata.witness-delay=0",
                         "nebis.idempotent.retryable-exceptions=java.util.ConcurrentModificationException",
                         "nebis.idempotent.scope=public", "logging.level.org.apache.seata=warn")

@@ -3,11 +3,13 @@ package io.nebis.example.rpc;
 
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.ServerSocket;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.dubbo.config.ApplicationConfig;
@@ -27,6 +29,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 /** Starts applications that have only the frameworks which they name. */
 final class Apps {
     static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final List<Socket> RESERVED_PORTS = new CopyOnWriteArrayList<>();
     /** 127.0.0.1 as one number. Dubbo replaces the usual spelling with the machine's address. */
     static final String LOOPBACK = "2130706433";
     static final String GRPC_SPRING = "net.devh";
@@ -58,9 +61,14 @@ final class Apps {
                 .run(all.values().toArray(String[]::new));
     }
 
+    /** The socket stays bound, so that only a server which asks for this port can get it. */
     static int freePort() {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return socket.getLocalPort();
+        try {
+            Socket holder = new Socket();
+            holder.setReuseAddress(true);
+            holder.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+            RESERVED_PORTS.add(holder);
+            return holder.getLocalPort();
         } catch (IOException e) {
             throw new IllegalStateException(e);
         }
