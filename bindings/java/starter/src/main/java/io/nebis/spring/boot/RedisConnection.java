@@ -149,8 +149,11 @@ final class RedisConnection {
     /** Fills in the keys of a lock service or data source that the user has not set. */
     void copyKeys(NebisSettings settings, String section, boolean withLogin) {
         boolean ownUser = settings.hasAny(section, "username", "user");
+        boolean ownLogin = ownUser && settings.hasAny(section, "password", "password-file");
         settings.offer(section + ".driver", "redis", origin);
-        keys.forEach((key, value) -> {
+        keys.forEach((key, given) -> {
+            // The engine refuses a URL whose login contradicts the section's own.
+            Object value = ownLogin && key.equals("url") ? given.toString().replaceFirst("//.*@", "//") : given;
             boolean replaced = settings.hasAny(section, key + "-file")
                     || ownUser && (key.equals("username") || key.equals("password"));
             if (!replaced && (withLogin || !key.matches(".*(username|password)"))) {

@@ -79,6 +79,13 @@ class ConnectionsTest {
     }
 
     @Test
+    void theLocksOwnLoginReplacesTheOneInSpringsUrl() {
+        Applications.assertUsesRedisLocks(Applications.builder().properties(
+                "spring.data.redis.url=redis://shop:unknown-to-the-server@" + Applications.server("REDIS"),
+                "nebis.idempotent.lock.username=nebis-lock", "nebis.idempotent.lock.password=lock-secret"));
+    }
+
+    @Test
     void aRedisWithItsOwnUrlNeedsNoNativeDriver() {
         assertThat(resolved(false, Map.of(), Applications.MEMORY, "nebis.idempotent.lock.url=rediss://cache"))
                 .contains("lock.driver=redis", "lock.url=rediss://cache", "lock.connect-timeout-millis=2000");
