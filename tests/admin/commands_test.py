@@ -18,6 +18,7 @@ from postgres_login import sql
 
 REDIS = {"driver": "redis", "address": os.environ["NEBIS_TEST_REDIS"], "username": "nebis-lock",
          "password": "lock-secret"}
+STORE_USER = {"username": "nebis-store", "password": "store-secret"}
 PATIENT = "--set budget-millis=30s lock-expire-millis=60s"
 INIT = {"init gateway", "init spring", "init cpp"}
 WITHOUT_CONFIGURATION = {"completion", "conformance", "config schema"} | INIT
@@ -153,7 +154,7 @@ class Selftest(CommandTest):
         self.assertEqual(self.redis("keys", "lock:*"), [])
 
     def test_it_leaves_only_the_metadata_of_a_redis_store(self):
-        self.configure(top={"datasources": {"primary": REDIS}, "key_prefix": "store:"})
+        self.configure(top={"datasources": {"primary": REDIS | STORE_USER}, "key_prefix": "store:"})
         self.passes_quietly(30)
         self.assertEqual({key.split(":")[2] for key in self.redis("keys", "store:*")}, {"buckets", "floor"})
 

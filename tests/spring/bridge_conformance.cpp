@@ -123,7 +123,10 @@ public:
     }
     /// The second instance is native, so the cases for two instances test a mixed fleet.
     std::shared_ptr<Store> another(const std::shared_ptr<Store>& store) {
-        return nebis::redis::store(nebis::redis::store_options_of(settings_.at(store.get())).value()).value();
+        auto options = nebis::redis::store_options_of(settings_.at(store.get())).value();
+        options.servers.credentials = {"nebis-store", "store-secret", {}};
+        options.servers.sentinel_credentials = {"nebis-sentinel", "sentinel-secret", {}};
+        return nebis::redis::store(options).value();
     }
 
 private:

@@ -16,7 +16,7 @@ interface Probe {
 
 const probes = new AsyncLocalStorage<Probe>();
 const lastConnected = new Map<string, Client>();
-const ownPasswords = new WeakSet<object>();
+const ownPasswords = new WeakSet();
 const placeOf = ({ host, port, database }: Client) => JSON.stringify([host, port, database]);
 const loginOf = (client: Client) => placeOf(client) + String(client.user);
 const observer: Observer = {

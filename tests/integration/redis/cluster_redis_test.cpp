@@ -136,7 +136,8 @@ TEST(RedisCluster, C37_batches_are_split_by_node_resharding_and_failover_are_fol
     ASSERT_TRUE(granted(door.enter(key, 1)));
     to.ask({"CLUSTER", "SETSLOT", number, "IMPORTING", from_id});
     from.ask({"CLUSTER", "SETSLOT", number, "MIGRATING", to.ask({"CLUSTER", "MYID"}).text});
-    from.ask({"MIGRATE", "127.0.0.1", std::to_string(to.port()), lock, "0", "5000"});
+    from.ask({"MIGRATE", "127.0.0.1", std::to_string(to.port()), lock, "0", "5000", "AUTH",
+              nebis::test::redis_admin().password});
     const auto renewed = door.renew(key, 1);
     ASSERT_TRUE(renewed) << renewed.error().text();
     EXPECT_TRUE(*renewed) << "ASK is followed";

@@ -16,7 +16,10 @@ spring:
     url: jdbc:postgresql://${NEBIS_TEST_POSTGRES}/postgres?socketTimeout=600
     username: app
     password: app-secret
-  data.redis.url: redis://nebis-lock:lock-secret@${NEBIS_TEST_REDIS}
+  data.redis:
+    url: redis://nebis-lock:lock-secret@${NEBIS_TEST_REDIS}
+    username: nebis-lock  # Redisson does not read it from the URL
+    password: lock-secret
 ---
 spring:
   config.activate.on-profile: sharding

@@ -116,6 +116,7 @@ class PoolsTest {
         };
         pool.setUrl(Databases.url("postgres"));
         pool.setUsername(Databases.USER);
+        pool.setPassword(Databases.PASSWORD);
         pool.setMaxTotal(1);
         pool.getConnection().close();
         assertThatThrownBy(() -> Shop.start(pool, "nebis.idempotent.limits.start-timeout-millis=2s").close());
@@ -129,7 +130,8 @@ class PoolsTest {
                 new TransactionAwareDataSourceProxy(new LazyConnectionDataSourceProxy(pool)), RENEW_OFTEN)) {
             assertClaimsOutsideTransaction(shop, url);
         }
-        try (Shop shop = Shop.start(new SingleConnectionDataSource(url, Databases.USER, "", true), RENEW_OFTEN)) {
+        try (Shop shop = Shop.start(new SingleConnectionDataSource(url, Databases.USER, Databases.PASSWORD, true),
+                RENEW_OFTEN)) {
             assertClaimsOutsideTransaction(shop, url);
         }
     }
