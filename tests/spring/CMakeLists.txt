@@ -4,37 +4,45 @@ if(NOT TARGET nebis_jni OR NEBIS_SANITIZE)
 endif()
 set(maven "${Nebis_SOURCE_DIR}/tools/maven")
 
-# Compiles all Java modules once. A test that uses their classes requires the fixture `java`.
-nebis_script_test(spring.compile COMMAND "${maven}" test-compile LABELS integration TIMEOUT 900)
+# Compiles all Java modules once, and runs one class so that Maven has downloaded its test runner. A test that requires the
+# fixture `java` only reads the classes and the downloads, so such tests can run side by side.
+nebis_script_test(spring.compile
+    COMMAND "${maven}" test -Dtest=NativeRulesTest -Dsurefire.failIfNoSpecifiedTests=false
+            "-Dnebis.library.path=$<TARGET_FILE:nebis_jni>"
+    LABELS integration TIMEOUT 900)
 set_tests_properties(spring.compile PROPERTIES FIXTURES_SETUP java)
-# Tests that only read the classes use a copy, and so need not wait for the lock `maven`.
-set(classes "${CMAKE_CURRENT_BINARY_DIR}/classes")
-nebis_script_test(spring.copy_classes COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/copy_classes.py" "${classes}"
-                  LABELS integration TIMEOUT 900)
-set_tests_properties(spring.copy_classes PROPERTIES FIXTURES_SETUP java DEPENDS spring.compile)
 
-# nebis_junit_test(<name> TAGS <JUnit tag expression> LABEL <label> SERVERS <server>... [MODULES <Maven module>...])
-# The matching classes of the starter and the further modules, in one Maven run on one set of servers.
+# nebis_junit_test(<name> TAGS <JUnit tag expression> LABEL <label> SERVERS <server>... [MODULES <Maven module>...]
+#                  [OPTIONS <Maven option>...] [PROCESSORS <places of ctest's -j>])
+# The matching classes of the starter and the further modules, in one Maven run on servers of its own.
 function(nebis_junit_test name)
-    cmake_parse_arguments(PARSE_ARGV 1 arg "" "TAGS;LABEL" "SERVERS;MODULES")
+    cmake_parse_arguments(PARSE_ARGV 1 arg "" "TAGS;LABEL;PROCESSORS" "SERVERS;MODULES;OPTIONS")
     list(PREPEND arg_MODULES starter)
     list(JOIN arg_MODULES "," modules)
+    if(NOT arg_PROCESSORS)
+        set(arg_PROCESSORS 0)
+    endif()
     nebis_script_test(spring.${name}
         COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run --strict ${arg_SERVERS} --
-                "${maven}" --projects ${modules} --also-make --fail-at-end test "-Dgroups=${arg_TAGS}" -DfailIfNoTests=true
-                -DtempDir=surefire-${name} "-Dnebis.library.path=$<TARGET_FILE:nebis_jni>"
-                "-Dnebis.program=$<TARGET_FILE:nebis>"
-        LABELS ${arg_LABEL} TIMEOUT 2400 PROCESSORS 2)
-    # Two Maven processes must not download the same file at once.
-    set_tests_properties(spring.${name} PROPERTIES FIXTURES_REQUIRED java RESOURCE_LOCK maven)
+                "${maven}" -Pcompiled --projects ${modules} --also-make --fail-at-end test "-Dgroups=${arg_TAGS}"
+                -DfailIfNoTests=true -DtempDir=surefire-${name} "-Dnebis.library.path=$<TARGET_FILE:nebis_jni>"
+                "-Dnebis.program=$<TARGET_FILE:nebis>" ${arg_OPTIONS}
+        LABELS ${arg_LABEL} TIMEOUT 2400 PROCESSORS ${arg_PROCESSORS})
+    set_tests_properties(spring.${name} PROPERTIES FIXTURES_REQUIRED java)
 endfunction()
 
-nebis_junit_test(databases TAGS "!brokers & !rocketmq & !seata & !crashes & !long & !virtual" LABEL integration
-                 MODULES cloud-starter spring-test reactive-tests kotlin-tests bridge-tests transaction-tests application-tests
-                         :nebis-example-steps :nebis-example-recipes
-                 SERVERS redis redis-tls mariadb mariadb-tls mysql postgres postgres-pgpool rabbitmq)
-# A run of their own, because these servers use processor time even while they are idle.
-nebis_junit_test(brokers TAGS "(brokers | rocketmq | seata) & !long" LABEL integration
+# Separate runs cannot see each other's records, and none of them is so long that CI waits for it alone.
+set(usual TAGS "!brokers & !rocketmq & !seata & !crashes & !long & !virtual" LABEL integration)
+set(downstream ${usual} OPTIONS -Dnebis.skipLibraryTests=true)
+nebis_junit_test(libraries ${usual} MODULES cloud-starter spring-test SERVERS redis mariadb mysql postgres)
+nebis_junit_test(connections ${downstream} MODULES bridge-tests
+                 SERVERS redis redis-tls mariadb mariadb-tls mysql postgres postgres-pgpool)
+nebis_junit_test(transactions ${downstream} MODULES transaction-tests SERVERS mariadb mysql postgres)
+nebis_junit_test(applications ${downstream} MODULES application-tests reactive-tests kotlin-tests
+                 SERVERS redis mariadb mysql postgres)
+nebis_junit_test(examples ${downstream} MODULES :nebis-example-steps :nebis-example-recipes SERVERS mysql rabbitmq)
+# These servers use processor time even while they are idle.
+nebis_junit_test(brokers TAGS "(brokers | rocketmq | seata) & !long" LABEL integration PROCESSORS 2
                  SERVERS kafka rabbitmq rocketmq seata postgres)
 
 # nebis_module_test(<name> MODULE <Maven module> TAG <JUnit tag> SERVERS <server>...): classes that the starter lacks.
@@ -42,34 +50,34 @@ function(nebis_module_test name)
     cmake_parse_arguments(PARSE_ARGV 1 arg "" "MODULE;TAG" "SERVERS")
     nebis_script_test(spring.${name}
         COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run --strict ${arg_SERVERS} --
-                "${maven}" --projects ${arg_MODULE} --also-make test -Dgroups=${arg_TAG} -DtempDir=surefire-${name}
+                "${maven}" -Pcompiled --projects ${arg_MODULE} --also-make test -Dgroups=${arg_TAG} -DtempDir=surefire-${name}
                 "-Dnebis.library.path=$<TARGET_FILE:nebis_jni>" "-Dnebis.program=$<TARGET_FILE:nebis>"
         LABELS integration TIMEOUT 1800 PROCESSORS 2)
-    set_tests_properties(spring.${name} PROPERTIES FIXTURES_REQUIRED java RESOURCE_LOCK maven)
+    set_tests_properties(spring.${name} PROPERTIES FIXTURES_REQUIRED java)
 endfunction()
 
 nebis_module_test(crashes MODULE spring-test TAG crashes SERVERS redis mysql postgres)
 nebis_module_test(entry_points MODULE :nebis-example-rpc TAG rpc SERVERS mariadb postgres rabbitmq seata)
 
-nebis_junit_test(brokers_long TAGS "brokers & long" LABEL long SERVERS kafka rabbitmq)
-nebis_junit_test(rocketmq_long TAGS "rocketmq & long" LABEL long SERVERS rocketmq)
+nebis_junit_test(brokers_long TAGS "brokers & long" LABEL long PROCESSORS 2 SERVERS kafka rabbitmq)
+nebis_junit_test(rocketmq_long TAGS "rocketmq & long" LABEL long PROCESSORS 2 SERVERS rocketmq)
 nebis_junit_test(topologies TAGS "topologies" LABEL long
                  SERVERS redis-acl redis-tls redis-sentinel redis-cluster postgres-tls mariadb-tls)
 
-# Further combinations of servers, pools and drivers for cases that spring.databases runs.
+# Further combinations of servers, pools and drivers for cases that spring.connections runs.
 nebis_script_test(spring.variants
     COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run --strict mariadb postgres --
-            "${maven}" --projects bridge-tests --also-make test -Dgroups=variants -DtempDir=surefire-variants
+            "${maven}" -Pcompiled --projects bridge-tests --also-make test -Dgroups=variants -DtempDir=surefire-variants
             "-Dnebis.library.path=$<TARGET_FILE:nebis_jni>"
     LABELS long TIMEOUT 1200)
-set_tests_properties(spring.variants PROPERTIES FIXTURES_REQUIRED java RESOURCE_LOCK maven)
+set_tests_properties(spring.variants PROPERTIES FIXTURES_REQUIRED java)
 
 function(nebis_virtual_threads_test name jdk tier)
     nebis_script_test(spring.${name}
         COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run --strict postgres --
                 "${CMAKE_CURRENT_SOURCE_DIR}/virtual_threads.py" "$<TARGET_FILE:nebis_jni>" ${jdk}
         LABELS integration TIMEOUT 1200 PROCESSORS 2 TIER ${tier})
-    set_tests_properties(spring.${name} PROPERTIES FIXTURES_REQUIRED java RESOURCE_LOCK maven)
+    set_tests_properties(spring.${name} PROPERTIES FIXTURES_REQUIRED java)
 endfunction()
 
 # Java 21 is the stricter of the two, because `synchronized` pins a virtual thread there.
@@ -83,12 +91,12 @@ list(TRANSFORM jni_sources PREPEND "${Nebis_SOURCE_DIR}/bindings/java/jni/")
 nebis_test(bridge_conformance_test SOURCES bridge_conformance.cpp ${jni_sources}
            LINK nebis_c_static nebis_test_servers Nebis::conformance Nebis::redis_store nebis_faultproxy "${NEBIS_JVM}"
            LABELS integration TIMEOUT 900 TOGETHER
-           ENVIRONMENT "NEBIS_BRIDGE_TARGET=${classes}/bindings/java/bridge-tests/target")
+           ENVIRONMENT "NEBIS_BRIDGE_TARGET=${Nebis_SOURCE_DIR}/bindings/java/bridge-tests/target")
 target_include_directories(bridge_conformance_test PRIVATE "${Nebis_SOURCE_DIR}/bindings")
 target_include_directories(bridge_conformance_test SYSTEM PRIVATE "${NEBIS_JNI_INCLUDE}" "${NEBIS_JNI_INCLUDE}/linux")
 set_tests_properties(bridge_conformance_test PROPERTIES FIXTURES_REQUIRED java)
 nebis_script_test(spring.bridge_redis_groups COMMAND bridge_conformance_test LABELS long TIMEOUT 900 SERIAL
-    ENVIRONMENT "NEBIS_BRIDGE_TARGET=${classes}/bindings/java/bridge-tests/target"
+    ENVIRONMENT "NEBIS_BRIDGE_TARGET=${Nebis_SOURCE_DIR}/bindings/java/bridge-tests/target"
                 "NEBIS_BRIDGE_SERVERS=lettuce:redis-sentinel lettuce:redis-cluster jedis:redis jedis:redis-sentinel jedis:redis-cluster")
 set_tests_properties(spring.bridge_redis_groups PROPERTIES FIXTURES_REQUIRED java)
 
@@ -100,8 +108,7 @@ foreach(scene IN ITEMS orders hosts checkout chain rpc seata)
     nebis_script_test(spring.${scene}
         COMMAND "${Nebis_SOURCE_DIR}/examples/spring/scenes/run" ${scene} --short --library $<TARGET_FILE:nebis_jni>
                 --nebis $<TARGET_FILE:nebis> --logs "${CMAKE_CURRENT_BINARY_DIR}/${scene}"
-        LABELS integration TIMEOUT 900 PROCESSORS 2 TIER ${tier}
-        ENVIRONMENT "NEBIS_CLASSES=${classes}")
+        LABELS integration TIMEOUT 900 PROCESSORS 2 TIER ${tier})
     # Each scene starts several JVMs at once, so they take turns.
     set_tests_properties(spring.${scene} PROPERTIES FIXTURES_REQUIRED java RESOURCE_LOCK scene)
 endforeach()
@@ -109,7 +116,7 @@ endforeach()
 foreach(release IN ITEMS 0.4.0 0.5.0 0.6.0 0.7.0)
     nebis_script_test(compat.${release}.spring COMMAND "${Nebis_SOURCE_DIR}/tests/compat/run" $<TARGET_FILE_DIR:nebis> ${release} spring
         NEEDS nebis_jni LABELS integration TIMEOUT 300)
-    set_tests_properties(compat.${release}.spring PROPERTIES FIXTURES_REQUIRED java RESOURCE_LOCK maven)
+    set_tests_properties(compat.${release}.spring PROPERTIES FIXTURES_REQUIRED java)
 endforeach()
 
 nebis_script_test(spring.installed
@@ -121,4 +128,5 @@ nebis_script_test(spring.installed_versions
             "${CMAKE_CURRENT_SOURCE_DIR}/installed_test.py" "$<TARGET_FILE:nebis_jni>" "$<TARGET_FILE:nebis>"
     LABELS integration TIMEOUT 1800 PROCESSORS 2 TIER 3
     ENVIRONMENT NEBIS_ALL_BOOT_VERSIONS=1)
-set_tests_properties(spring.installed spring.installed_versions PROPERTIES RESOURCE_LOCK maven)
+# Two Maven processes must not download the same file at once.
+set_tests_properties(spring.compile spring.installed spring.installed_versions PROPERTIES RESOURCE_LOCK maven)

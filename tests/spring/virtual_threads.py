@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Runs the JUnit tests of virtual threads with two carriers, on one version of the JDK.
 
+The classes must be compiled, as by `tools/maven test-compile`.
 Usage: tools/servers run --strict postgres -- virtual_threads.py LIBNEBIS_JNI.SO VERSION
 """
 import os
@@ -20,7 +21,7 @@ version = sys.argv[2]
 variable = f"NEBIS_JDK_{version}"
 home = os.environ.get(variable) or conda.install("openjdk", version, f"set {variable} to a JDK") / "lib/jvm"
 print(f"Java {version}", flush=True)
-subprocess.run([ROOT / "tools/maven", "--projects", "application-tests", "--also-make", "test",
+subprocess.run([ROOT / "tools/maven", "-Pcompiled", "--projects", "application-tests", "--also-make", "test",
                 "-Dtest=VirtualThreadsTest", "-Dsurefire.failIfNoSpecifiedTests=false", f"-Djvm={home}/bin/java",
                 f"-DargLine={OPTIONS}", "-DtempDir=surefire-virtual", f"-Dnebis.library.path={sys.argv[1]}"],
                check=True)

@@ -83,6 +83,7 @@
   </dependencies>
 
   <properties>
+    <skipTests>${nebis.skipLibraryTests}</skipTests>
     <nebis.cloud.build>${project.basedir}/target</nebis.cloud.build>
   </properties>
 

@@ -98,6 +98,7 @@
   </dependencies>
 
   <properties>
+    <skipTests>${nebis.skipLibraryTests}</skipTests>
     <nebis.test.build>${project.basedir}/target</nebis.test.build>
   </properties>
 

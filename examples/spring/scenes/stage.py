@@ -177,8 +177,7 @@ class Instance:
 
 
 def class_path(module: Path) -> str:
-    """Returns the class path of a Maven module that has been built. NEBIS_CLASSES names a copy of the modules."""
-    module = Path(os.environ.get("NEBIS_CLASSES", ROOT)) / module.relative_to(ROOT)
+    """Returns the class path of a Maven module that has been built."""
     listing = module / "target/classpath.txt"
     expect(listing.is_file(), f"{listing} is missing; `make run-spring` builds it")
     return f"{module / 'target/classes'}:{listing.read_text().strip()}"
