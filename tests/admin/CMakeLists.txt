@@ -4,12 +4,20 @@ if(TARGET nebis)
         nebis_script_test(admin.${topic} COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/${topic}_test.py" $<TARGET_FILE:nebis>
                           LABELS integration TIMEOUT 300 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
     endforeach()
-    foreach(topic backup configurations copy erase mongodb restore runbook server_errors workbooks)
+    foreach(topic backup configurations copy erase runbook server_errors)
         nebis_script_test(admin.${topic} COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/${topic}_test.py" $<TARGET_FILE:nebis>
                           LABELS integration TIMEOUT 600 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1 TIER 2)
     endforeach()
-endif()
-if(TARGET nebis)
+    nebis_script_test(admin.restore COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/restore_test.py" $<TARGET_FILE:nebis> Restores
+                      LABELS integration TIMEOUT 600 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
+    # The document stores and the workbooks rarely change. In tier 2, admin.bulk_api and admin.runbook settle from files.
+    foreach(topic IN ITEMS mongodb workbooks)
+        nebis_script_test(admin.${topic} COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/${topic}_test.py" $<TARGET_FILE:nebis>
+                          LABELS integration TIMEOUT 600 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1 TIER 3)
+    endforeach()
+    nebis_script_test(admin.restore_documents
+        COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/restore_test.py" $<TARGET_FILE:nebis> RestoresOfDocumentStores
+        LABELS integration TIMEOUT 600 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1 TIER 3)
     nebis_script_test(admin.commands
         COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run --strict postgres redis -- "${CMAKE_CURRENT_SOURCE_DIR}/commands_test.py"
                 $<TARGET_FILE:nebis>
@@ -32,6 +40,9 @@ if(TARGET nebis AND TARGET nebis_c)
     nebis_program(steps_checkout SOURCES checkout.cpp LINK Nebis::c GTest::gmock)
     nebis_script_test(admin.openapi COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/openapi_test.py" $<TARGET_FILE:nebis> NEEDS steps_checkout
                       LABELS integration TIMEOUT 300 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
-    nebis_script_test(admin.steps COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/steps_test.py" $<TARGET_FILE:nebis> NEEDS steps_checkout
-                      LABELS integration TIMEOUT 600 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1 TIER 2)
+    nebis_script_test(admin.steps COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/steps_test.py" $<TARGET_FILE:nebis> Steps
+                      NEEDS steps_checkout LABELS integration TIMEOUT 600 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
+    nebis_script_test(admin.steps_on_documents
+        COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/steps_test.py" $<TARGET_FILE:nebis> StepsOnDocumentStores
+        NEEDS steps_checkout LABELS integration TIMEOUT 600 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1 TIER 3)
 endif()

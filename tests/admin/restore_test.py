@@ -16,7 +16,7 @@ from server_kinds import conda  # noqa: E402
 PAGE = (ROOT / "docs/operate/backup.md").read_text()
 
 
-class Restores(StoresTest):
+class RestoreTest(StoresTest):
     def setUp(self):
         super().setUp()
         self.variables = ENVIRONMENT | {"PATH": f"{os.path.dirname(NEBIS)}:{os.environ['PATH']}",
@@ -69,6 +69,31 @@ class Restores(StoresTest):
         self.shell(restore)
         self.assert_restored(store)
 
+
+class RestoresOfDocumentStores(RestoreTest):
+    def test_mongodb(self):
+        tools = conda.install("mongo-tools", "100", "install MongoDB's database tools") / "bin"
+        self.variables["PATH"] += f":{tools}"
+
+        def point_at(address):
+            self.variables["URL"] = f"mongodb://admin:admin-secret@{address}/shop?authSource=admin"
+            return {"url": self.variables["URL"] + "&connectTimeoutMS=20000"}
+        self.move("MongoDB", "mongodb", point_at)
+
+    def test_opensearch(self):
+        back_up, restore = self.steps("Elasticsearch")
+        self.variables["URL"] = "http://" + self.new_server("opensearch")
+        store = {"driver": "opensearch", "url": self.variables["URL"]}
+        self.fill(store)
+        self.shell("""curl -fsS -X PUT $URL/_snapshot/backups --json '{"type":"fs","settings":{"location":"a"}}'""")
+        self.shell(back_up)
+        self.gateway.stop()
+        self.shell("curl -fsS -X DELETE $URL/nebis-idempotent_record-v1")
+        self.shell(restore)
+        self.assert_restored(store)
+
+
+class Restores(RestoreTest):
     def test_sqlite(self):
         back_up, restore = self.steps("SQLite")
         store = SQLITE | {"path": "nebis.db", "create_schema": False}
@@ -92,27 +117,6 @@ class Restores(StoresTest):
             self.variables |= {"HOME": str(self.folder), "DATABASE": "app"}
             return {"url": f"mysql://app:app-secret@{address}/app"}
         self.move("MySQL", "mariadb", point_at)
-
-    def test_mongodb(self):
-        tools = conda.install("mongo-tools", "100", "install MongoDB's database tools") / "bin"
-        self.variables["PATH"] += f":{tools}"
-
-        def point_at(address):
-            self.variables["URL"] = f"mongodb://admin:admin-secret@{address}/shop?authSource=admin"
-            return {"url": self.variables["URL"] + "&connectTimeoutMS=20000"}
-        self.move("MongoDB", "mongodb", point_at)
-
-    def test_opensearch(self):
-        back_up, restore = self.steps("Elasticsearch")
-        self.variables["URL"] = "http://" + self.new_server("opensearch")
-        store = {"driver": "opensearch", "url": self.variables["URL"]}
-        self.fill(store)
-        self.shell("""curl -fsS -X PUT $URL/_snapshot/backups --json '{"type":"fs","settings":{"location":"a"}}'""")
-        self.shell(back_up)
-        self.gateway.stop()
-        self.shell("curl -fsS -X DELETE $URL/nebis-idempotent_record-v1")
-        self.shell(restore)
-        self.assert_restored(store)
 
     def test_redis(self):
         back_up, restore = self.steps("Redis")

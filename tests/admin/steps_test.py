@@ -14,7 +14,7 @@ from stores_support import SEAL, SQLITE, StoresTest
 REASON = ("--reason", "checked", "--yes")
 
 
-class Steps(Checkouts, StoresTest):
+class StepsTest(Checkouts, StoresTest):
     def records(self, config, *flags):
         return self.nebis("records", "list", "--config", config, *flags)
 
@@ -96,14 +96,8 @@ class Steps(Checkouts, StoresTest):
         eventually(lambda: self.nebis(*show)["expires"] > before, "a later expiry")
         self.assertEqual(shop.communicate(timeout=60)[0], "")
 
-    def test_a_killed_request_resumes_on_sql_stores_and_redis(self):
-        self.start_servers()
-        configs = [self.write_shop("sqlite.yaml", SQLITE), self.write_shop("redis.yaml", self.redis),
-                   self.write_shop("postgres.yaml", self.postgres, lock=self.lock, seal=SEAL),
-                   self.write_shop("mysql.yaml", self.mysql, store_details="never")]
-        with ThreadPoolExecutor(len(configs)) as pool:
-            list(pool.map(self.resumes_on, configs))
 
+class StepsOnDocumentStores(StepsTest):
     def test_a_killed_request_resumes_on_document_stores(self):
         servers = self.spawn([ROOT / "tools/servers", "up", "--strict", "mongodb-tls", "opensearch"], text=True,
                              stdin=subprocess.PIPE,
@@ -113,6 +107,16 @@ class Steps(Checkouts, StoresTest):
         urls = {"mongodb.yaml": f"mongodb://{address}/shop?tls=true&tlsCAFile={ca}",
                 "opensearch.yaml": f"opensearch://{started['opensearch'][0]}"}
         configs = [self.write_shop(name, {"url": url, "create_schema": True}) for name, url in urls.items()]
+        with ThreadPoolExecutor(len(configs)) as pool:
+            list(pool.map(self.resumes_on, configs))
+
+
+class Steps(StepsTest):
+    def test_a_killed_request_resumes_on_sql_stores_and_redis(self):
+        self.start_servers()
+        configs = [self.write_shop("sqlite.yaml", SQLITE), self.write_shop("redis.yaml", self.redis),
+                   self.write_shop("postgres.yaml", self.postgres, lock=self.lock, seal=SEAL),
+                   self.write_shop("mysql.yaml", self.mysql, store_details="never")]
         with ThreadPoolExecutor(len(configs)) as pool:
             list(pool.map(self.resumes_on, configs))
 

@@ -19,7 +19,7 @@ foreach(test IN ITEMS operators_test doctor_test split_test)
     endif()
 endforeach()
 nebis_test(selftest_lock_test SOURCES selftest_lock_test.cpp "${Nebis_SOURCE_DIR}/apps/nebis/selftest_cases.cpp"
-           LINK nebis_test_etcd Nebis::core Nebis::sqlite LABELS integration TIMEOUT 180)
+           LINK nebis_test_etcd Nebis::core Nebis::sqlite LABELS integration TIMEOUT 180 TIER 3)
 if(TARGET selftest_lock_test)
     target_include_directories(selftest_lock_test PRIVATE "${Nebis_SOURCE_DIR}" "${Nebis_SOURCE_DIR}/tests/unit/drivers/stores")
 endif()

@@ -1,6 +1,9 @@
+# This driver rarely changes, so only its conformance suite is in tier 2.
+set(NEBIS_TIER 3)
+
 # A server takes its time on a busy machine, and some tests start one of their own.
 nebis_test(zookeeper_conformance_test SOURCES conformance_zookeeper.cpp LINK nebis_test_zookeeper nebis_test_redis
-           Nebis::conformance Nebis::redis LABELS integration TIMEOUT 300 TOGETHER)
+           Nebis::conformance Nebis::redis LABELS integration TIMEOUT 300 TOGETHER TIER 2)
 nebis_test(zookeeper_test
     SOURCES engine_zookeeper_test.cpp ensemble_zookeeper_test.cpp faults_zookeeper_test.cpp lost_replies_zookeeper_test.cpp
             users_zookeeper_test.cpp
