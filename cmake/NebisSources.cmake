@@ -68,11 +68,11 @@ endfunction()
 
 # nebis_optimize(<target> <hot|plain|cold>)
 function(nebis_optimize target kind)
+    if(NEBIS_SANITIZE AND NOT kind MATCHES "^hot")  # optimizing instrumented code is slow
+        target_compile_options(${target} PRIVATE ${NEBIS_UNOPTIMIZED})
+    endif()
     if(kind MATCHES "^cold")
         target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:-O1>)
-        if(NEBIS_SANITIZE)  # optimizing instrumented code is slow
-            target_compile_options(${target} PRIVATE ${NEBIS_UNOPTIMIZED})
-        endif()
     elseif(kind MATCHES "^plain")
         target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:-O2>)
     elseif(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")

@@ -51,5 +51,5 @@ if(TARGET Nebis::rocketmq)
                           PUBLIC Nebis::rocketmq nebis_test_servers protobuf::libprotobuf)
     nebis_broker_test(rocketmq SOURCES rocketmq_test.cpp LINK nebis_test_rocketmq ZLIB::ZLIB)
     # The proxy's calls at start-up have fixed time limits, which it misses beside a compiler.
-    set_tests_properties(rocketmq_test PROPERTIES RUN_SERIAL TRUE)
+    set_tests_properties(rocketmq_test PROPERTIES RUN_SERIAL TRUE FIXTURES_REQUIRED quiet)
 endif()

@@ -1,3 +1,8 @@
+# Serial tests require the fixture `quiet`. It waits for the build that .ci/run has in the background.
+nebis_script_test(tooling.quiet_machine COMMAND flock "${CMAKE_BINARY_DIR}/../background.lock" true
+                  LABELS integration TIMEOUT 1800)
+set_tests_properties(tooling.quiet_machine PROPERTIES FIXTURES_SETUP quiet RUN_SERIAL TRUE COST 1)
+
 nebis_script_test(tooling.deps COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/deps_test.py" LABELS integration TIMEOUT 400)
 nebis_script_test(tooling.configure COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/configure_test.py" LABELS integration TIMEOUT 600)
 nebis_script_test(tooling.download COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/download_test.py" LABELS integration TIMEOUT 180)
