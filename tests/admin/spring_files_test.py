@@ -90,6 +90,11 @@ class SpringFiles(unittest.TestCase):
         self.write("spring.data.redis.url: redis://cache/2\n")
         self.shows("primary.driver: redis", "primary.database: 2", "lock.driver: local")
 
+    def test_the_locks_own_login_replaces_the_one_in_springs_url(self) -> None:
+        self.write("spring.datasource.url: jdbc:mysql://db/shop\nspring.data.redis.url: redis://shop:one@cache/2\n"
+                   "nebis.idempotent.lock: {username: nebis-lock, password: two}\n")
+        self.shows("lock.address: cache:6379", "lock.database: 2", "lock.username: nebis-lock")
+
     def test_commands_use_the_named_bean_and_ignore_other_beans(self) -> None:
         self.write("spring.datasource.orders.jdbc-url: jdbc:sqlite:orders.db\nnebis.idempotent:\n"
                    "  datasource-name: ordersDataSource\n  datasources.primary.create-schema: true\n"

@@ -16,6 +16,12 @@ bool has_parameter(const std::string& url, Names names) {
     });
 }
 
+std::string without_login(std::string url) {
+    const auto start = url.find("//"), end = url.rfind('@');
+    if (start < end && end != std::string::npos) url.erase(start + 2, end - start - 1);
+    return url;
+}
+
 class Borrower {
 public:
     Borrower(const Properties& properties, const std::string& file, SourceMerger& merger,
@@ -169,7 +175,12 @@ private:
             set("topology", "cluster");
             copy("address", "cluster.nodes");
         } else if (!text("url").empty()) {
-            copy("url", "url");
+            const bool has_own_login =
+                has_any(section, {"username", "user"}) && has_any(section, {"password", "password-file"});
+            if (has_own_login)
+                offer(section + ".url", without_login(text("url")), properties_.find(prefix + "url")->at);
+            else
+                copy("url", "url");
         } else {
             std::string host = text("host");
             const std::string port = text("port");
