@@ -10,6 +10,7 @@
 #include <nebis/local.hpp>
 #include <nebis/redis.hpp>
 
+#include <cstdlib>
 #include <fstream>
 #include <iostream>
 #include <memory>
@@ -28,7 +29,10 @@ std::string read_file(const std::string& path) {
 
 std::unique_ptr<OrderBook> open_order_book(const Settings& settings) {
     if (settings.order_book) return settings.order_book();
-    if (settings.store == "postgres") return postgres_order_book(settings.db, "app", "app-secret");
+    if (settings.store == "postgres") {
+        const char* const password = std::getenv("PGPASSWORD");
+        return postgres_order_book(settings.db, "app", password != nullptr ? password : "app-secret");
+    }
     if (settings.store == "mysql") return mysql_order_book(settings.db, "app", "app-secret");
     return sqlite_order_book(settings.db);
 }
