@@ -68,7 +68,8 @@ endfunction()
 
 # nebis_optimize(<target> <hot|plain|cold>)
 function(nebis_optimize target kind)
-    if(NEBIS_SANITIZE AND NOT kind MATCHES "^hot")  # optimizing instrumented code is slow
+    # Optimizing instrumented code is slow. It pays for the request path, and for what a fuzzer runs many times.
+    if(NEBIS_SANITIZE AND (kind MATCHES "^cold" OR (kind MATCHES "^plain" AND NOT NEBIS_SANITIZE MATCHES "fuzzer")))
         target_compile_options(${target} PRIVATE ${NEBIS_UNOPTIMIZED})
     endif()
     if(kind MATCHES "^cold")
