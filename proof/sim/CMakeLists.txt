@@ -21,7 +21,7 @@ file(CONFIGURE OUTPUT mark_texts.inc CONTENT "@mark_texts@\n" @ONLY)
 add_library(nebis_simulator STATIC
     bank.cpp child.cpp clients.cpp coordinator.cpp evidence.cpp gate_server.cpp instance.cpp interpose_chance.cpp
     interpose_threads.cpp interpose_time.cpp knobs.cpp marks.cpp model_gate.cpp model_runner.cpp model_store.cpp
-    record_server.cpp run.cpp schedule.cpp settings.cpp shrink.cpp straw_run.cpp tally.cpp troubles.cpp wire.cpp
+    record_server.cpp run.cpp schedule.cpp settings.cpp shrink.cpp slow_commits.cpp straw_run.cpp tally.cpp troubles.cpp wire.cpp
     workloads/all.cpp workloads/bookings.cpp workloads/checkouts.cpp workloads/messages.cpp workloads/orders.cpp workloads/payments.cpp
     workloads/generated.cpp workloads/step_evidence.cpp
     programs/generator.cpp programs/undo_generator.cpp programs/handlers.cpp programs/oracle.cpp programs/program.cpp programs/request_log.cpp programs/shop.cpp)

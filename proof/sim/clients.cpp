@@ -163,7 +163,9 @@ void Clients::ask(const std::vector<Wish*>& wishes, Dice& dice, Nanos patience, 
     const auto replies = std::make_shared<Replies>(wishes.size());
     std::vector<proof::Call> calls;
     std::vector<BatchItem> items;
+    std::vector<bool> is_first;
     for (Wish* const wish : wishes) {
+        is_first.push_back(!std::exchange(wish->asked, true));
         const bool changed = !settling && dice.percent(static_cast<std::uint64_t>(world_.plan.other_payload));
         proof::Call call;
         call.logical = changed ? wish->other : wish->logical;
@@ -218,6 +220,8 @@ void Clients::ask(const std::vector<Wish*>& wishes, Dice& dice, Nanos patience, 
         proof::KeyHistory& history = world_.evidence.of(wishes[i]->trace_id);
         if (replies->answers[i]) {
             take_down(*replies->answers[i], history.atomic || unlisted_is_harmless_, call);
+            const bool refused = call.said == Said::unavailable || call.said == Said::in_progress;
+            world_.evidence.refusals += refused && is_first[i] ? 1 : 0;
             call.told_only = answers_may_be_too_large_ && replies->answers[i]->response.tombstone;
         }
         call.answered = Evidence::wall_micros(schedule.now());

@@ -30,6 +30,7 @@ private:
         std::string key;
         std::string trace_id;
         std::string logical, other;
+        bool asked = false;
         bool answered = false;
     };
 

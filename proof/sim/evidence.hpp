@@ -24,6 +24,8 @@ enum class Trouble : std::uint8_t {
     cut_off,
     store_down,
     store_slow,
+    commits_slow,
+    commits_stalled,
     gate_down,
     gate_forgot,
     wall_jump,
@@ -52,6 +54,8 @@ struct Evidence {
     proof::Circumstances circumstances;
     Troubles troubles{};
     std::uint64_t commits = 0;
+    std::uint64_t refusals = 0;        ///< first calls with a key that got "unavailable" or "in progress"
+    std::uint64_t most_sessions = 0;   ///< that one instance had on the store's server at the same time
     std::set<char> formats;            ///< of the answers that were written into the table
     std::set<int> schemes;             ///< of the request hashes there
     std::set<std::size_t> operations;  ///< that somebody asked for, by their places in World::services

@@ -95,7 +95,8 @@ Configuration configuration(const Plan& plan, int number, int generation) {
     std::int64_t trips = 0;
     for (const Service& service : services_of(plan)) trips = std::max<std::int64_t>(trips, service.workload->trips);
     const std::int64_t least = trips > 3 ? std::min(lease - 1, trips * 8 * plan.latency_micros / 1000) : 5;
-    add("budget-millis", std::max(least, lease * plan.budget / 100 - 1));
+    if (plan.default_budget == 0 || least > lease / 2)
+        add("budget-millis", std::max(least, lease * plan.budget / 100 - 1));
     add("local-cache-millis", plan.local_cache);
     add("batch-max", plan.batch_max);
     text += "limits: {queue-max: " + std::to_string(plan.queue_max) +

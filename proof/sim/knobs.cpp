@@ -64,6 +64,10 @@ const std::vector<Row>& rows() {
         {KNOB(cuts), {0, 1, 3}, true},
         {KNOB(store_outages), {0, 1, 2}, true},
         {KNOB(slow_stores), {0, 1, 2}, true},
+        {KNOB(slow_commits), {0, 1, 2}, true},
+        {KNOB(commit_time), {0}},
+        {KNOB(stalls), {0, 1, 2}, true},
+        {KNOB(stall_time), {0}},
         {KNOB(gate_outages), {0, 1, 3}, true},
         {KNOB(gate_losses), {0, 1, 3}, true},
         {KNOB(mixups_ppm), {0, 50'000, 300'000}, true},
@@ -86,6 +90,7 @@ const std::vector<Row>& rows() {
         {KNOB(duplicates_wait), {0, 1}, false, "duplicate-handler"},
         {KNOB(wait), {500, 50, 2000}, false, "wait-millis"},
         {KNOB(budget), {60, 30, 100}, false, "budget-millis"},  // percent of the lease
+        {KNOB(default_budget), {0, 0, 1}},
         {KNOB(local_cache), {0, 0, 200, 2000}, false, "local-cache-millis"},
         {KNOB(batch_max), {64, 1, 2, 5}, false, "batch-max"},
         {KNOB(queue_max), {10'000, 10'000, 2, 5}, false, "limits.queue-max"},

@@ -46,7 +46,9 @@ struct Plan {
     std::int64_t kills = 0, halts = 0, cuts = 0, store_outages = 0, slow_stores = 0, gate_outages = 0, gate_losses = 0,
                  mixups_ppm = 0, wall_jumps = 0, store_jumps = 0, failovers = 0, replica_lag = 0, purges = 0,
                  settles = 0, reconfigurations = 0;
-    std::int64_t bank_trouble = 0;  ///< percent of effects
+    std::int64_t slow_commits = 0, stalls = 0;
+    std::int64_t commit_time = 0, stall_time = 0;  ///< 0: drawn for each of them
+    std::int64_t bank_trouble = 0;                 ///< percent of effects
 
     // settings of the product
     std::int64_t gate = 0;
@@ -56,8 +58,9 @@ struct Plan {
                  local_cache = 0, batch_max = 0, queue_max = 0, sessions = 0, attempts_max = 0, flood_filter = 0,
                  scheduler = 0, processing_timeout = 0, own_rows = 0, breaker_failures = 0, breaker_open = 0,
                  mixed_schemes = 0, seals = 0;
-    std::int64_t defaults = 0;  ///< 4 means "0.4"
-    std::int64_t census = 0;    ///< 1: the store counts its open records, and the gauges are compared with it
+    std::int64_t default_budget = 0;  ///< 1: `budget-millis` is not set
+    std::int64_t defaults = 0;        ///< 4 means "0.4"
+    std::int64_t census = 0;          ///< 1: the store counts its open records, and the gauges are compared with it
 
     /// Those that are drawn from the table of settings, by their place in drawn_settings() (settings.hpp).
     static constexpr std::size_t most_settings = 40;

@@ -34,7 +34,11 @@ Wire::Way way_for(const RecordServer& server, std::span<const Request> batch) {
 
 class Session : public StoreSession {
 public:
-    Session(Wire& wire, RecordServer& server, Nanos lock_wait) : wire_(wire), server_(server), lock_wait_(lock_wait) {}
+    Session(Wire& wire, RecordServer& server, Nanos lock_wait)
+        : wire_(wire),
+          server_(server),
+          lock_wait_(lock_wait),
+          connection_(server.open_session(Schedule::the().node())) {}
 
     void begin(std::span<const BeginRequest> in, std::span<Result<BeginOutcome>> out, Deadline deadline) override {
         batch(in, out, deadline, [node = Schedule::the().node()](RecordServer& server, const BeginRequest& one) {
@@ -53,7 +57,7 @@ public:
     /// It waits for rows that a transaction holds, for a bounded time: an ambiguous commit is looked for this way.
     void finish(std::span<const FinishRequest> in, std::span<Result<FinishOutcome>> out, Deadline deadline) override {
         using Outcomes = std::vector<Result<FinishOutcome>>;
-        const auto work = std::make_shared<Finishing>(copies(in), lock_wait_);
+        const auto work = std::make_shared<Finishing>(copies(in), lock_wait_, connection_);
         auto delivery = wire_.ask<Outcomes>(
             [&server = server_, work](const auto& answer) {
                 finish_some(server, std::make_shared<Finishing>(*work), answer, Schedule::the().now());
@@ -116,21 +120,24 @@ private:
     void batch(std::span<const Request> in, std::span<Result<Outcome>> out, Deadline deadline, Step step) {
         using Outcomes = std::vector<Result<Outcome>>;
         auto delivery = wire_.ask<Outcomes>(
-            [&server = server_, kept = copies(in), step](const auto& answer) {
+            [&server = server_, kept = copies(in), step, node = Schedule::the().node(),
+             session = std::weak_ptr(connection_)](const auto& answer) {
                 Outcomes outcomes;
                 for (const Request& request : kept->requests) outcomes.push_back(step(server, request));
-                answer(std::move(outcomes));
+                server.commit_batch(node, [answer, outcomes, in_use = session.lock()] { answer(outcomes); });
             },
             moment_of(deadline), way_for(server_, in));
         spread<writes>(std::move(delivery), out);
     }
 
     struct Finishing {
-        Finishing(std::shared_ptr<const Copies<FinishRequest>> batch, Nanos wait)
-            : kept(std::move(batch)), done(kept->requests.size()), lock_wait(wait) {}
+        Finishing(std::shared_ptr<const Copies<FinishRequest>> batch, Nanos wait, std::weak_ptr<const void> connection)
+            : kept(std::move(batch)), done(kept->requests.size()), lock_wait(wait), session(std::move(connection)) {}
         std::shared_ptr<const Copies<FinishRequest>> kept;
         std::vector<std::optional<Result<FinishOutcome>>> done;
         Nanos lock_wait;
+        std::weak_ptr<const void> session;
+        Node node = Schedule::the().node();
     };
     template <class Answer>
     static void finish_some(RecordServer& server, const std::shared_ptr<Finishing>& work, const Answer& answer,
@@ -147,6 +154,13 @@ private:
             else
                 waits = true;
         }
+        server.commit_batch(work->node, [&server, work, answer, began, waits, in_use = work->session.lock()] {
+            continue_finishing(server, work, answer, began, waits);
+        });
+    }
+    template <class Answer>
+    static void continue_finishing(RecordServer& server, const std::shared_ptr<Finishing>& work, const Answer& answer,
+                                   Nanos began, bool waits) {
         if (waits) {
             Schedule::the().after(lock_look,
                                   [&server, work, answer, began] { finish_some(server, work, answer, began); });
@@ -162,6 +176,7 @@ private:
     Wire& wire_;
     RecordServer& server_;
     Nanos lock_wait_;
+    std::shared_ptr<const void> connection_;
 };
 
 class CountingSession final : public Session, public BacklogCensus {

@@ -144,7 +144,7 @@ Result<BeginOutcome> RecordServer::begin(const BeginRequest& request, Node node)
     bool acquired = false;
     auto out = judge(request, row, claimed, acquired);
     claimed.node = node;
-    if (acquired) keep(request.trace_id, row, std::move(claimed));
+    if (acquired) write(request.trace_id, row, std::move(claimed));
     return out;
 }
 
@@ -163,7 +163,7 @@ Result<FinishOutcome> RecordServer::finish(const FinishRequest& request) {
     protocol::finish_row(row.head, request, time());
     row.response = request.response ? payload::encode_response(*request.response) : std::string();
     if (!request.outcome_ref.empty()) row.outcome_ref = request.outcome_ref;
-    keep(request.trace_id, &at->second, std::move(row));
+    write(request.trace_id, &at->second, std::move(row));
     out.applied = true;
     return out;
 }
@@ -179,7 +179,7 @@ RenewOutcome RecordServer::renew(const RenewRequest& request) {
     if (at == rows_.end() || !protocol::may_renew(at->second.head, request, out.now)) return out;
     Row row = at->second;
     protocol::renew_row(row.head, request, time());
-    keep(request.trace_id, &at->second, std::move(row));
+    write(request.trace_id, &at->second, std::move(row));
     out.kind = RenewOutcome::Kind::renewed;
     return out;
 }
@@ -355,6 +355,8 @@ void RecordServer::end(Transaction transaction) {
 
 void RecordServer::roll_back_all() {
     const Nanos now = Schedule::the().now();
+    for (const auto& [transaction, commit] : std::exchange(waiting_, {}))
+        for (const auto& [trace_id, row] : commit.rows) locks_.erase(trace_id);
     while (!open_.empty()) {
         for (const std::string& trace_id : open_.begin()->second.locked) evidence_.befell(trace_id, now, now);
         end(open_.begin()->first);

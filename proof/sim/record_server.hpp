@@ -10,6 +10,7 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -46,6 +47,20 @@ public:
     Nanos last_change() const noexcept { return last_change_; }
     bool locked(std::string_view trace_id) const { return locks_.contains(trace_id); }
     bool has_steps(std::string_view trace_id) const { return !evidence_.of(trace_id).steps.empty(); }
+
+    // ---- slow commits
+
+    void slow_down_commits(Nanos each, Nanos until);
+    void stall_commits(Nanos until);
+    /// Completes the commits that are waiting.
+    void end_slow_commits();
+    /// Commits what `begin`, `finish` and `renew` have written since the last call, and then calls `done`. While the
+    /// commit waits, its rows are locked and look unchanged. A restart drops it without calling `done`.
+    void commit_batch(Node node, std::function<void()> done);
+    /// When each waiting commit began.
+    std::vector<Nanos> waiting_commits() const;
+    /// Counts as a session of that node until the last copy is destroyed.
+    std::shared_ptr<const void> open_session(Node node);
 
     // ---- transactions of `atomic`
 
@@ -90,6 +105,16 @@ private:
         std::optional<Row> before;
     };
 
+    struct WaitingCommit {
+        Nanos since = 0;
+        Rows rows;
+        std::function<void()> done;
+    };
+
+    Nanos end_of_commit() const;
+    /// `keep` for a row of a batch, whose commit may be slow.
+    void write(std::string_view trace_id, const Row* before, Row row);
+    void complete(Transaction transaction);
     Result<Record> record_of(std::string_view trace_id, const Row& row) const;
     Result<BeginOutcome> judge(const BeginRequest& request, Row* row, Row& claimed, bool& acquired);
     void changed(std::string_view trace_id, const Row* before, const Row* after, bool by_operator = false);
@@ -111,6 +136,10 @@ private:
     };
     std::map<Transaction, Ended> ended_;  ///< claims that went with their transactions, unheard by their owners
     Transaction last_ = 0;
+    Nanos commit_time_ = 0, slow_until_ = 0, stalled_until_ = 0;
+    Rows uncommitted_;  ///< of the current batch
+    std::map<Transaction, WaitingCommit> waiting_;
+    std::map<Node, std::uint64_t> sessions_;
     std::map<std::string, std::string, std::less<>> rules_;
 };
 

@@ -166,6 +166,8 @@ void run(const Plan& plan, bool traced, Report& report) {
         report.fingerprint = schedule.fingerprint();
         report.switches = schedule.switches();
         report.commits = world.evidence.commits;
+        report.refusals = world.evidence.refusals;
+        report.most_sessions = world.evidence.most_sessions;
         report.operations = world.evidence.operations.size();
         report.counted = static_cast<std::uint64_t>(world.evidence.counted);
         report.two_releases = world.evidence.formats.size() > 1 && world.evidence.schemes.size() > 1;

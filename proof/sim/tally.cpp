@@ -65,8 +65,9 @@ std::string workload_names(const Plan& plan) {
 
 void print(std::ostream& out, const Report& report) {
     out << "simulated " << report.simulated / milli << " ms: keys=" << report.keys << " calls=" << report.calls
-        << " effects=" << report.effects << " commits=" << report.commits << " switches=" << report.switches
-        << " fingerprint=" << std::hex << report.fingerprint << std::dec << " faults=";
+        << " effects=" << report.effects << " commits=" << report.commits << " refusals=" << report.refusals
+        << " most_sessions=" << report.most_sessions << " switches=" << report.switches << " fingerprint=" << std::hex
+        << report.fingerprint << std::dec << " faults=";
     list(out, report.troubles);
     out << '\n';
     if (report.end == Report::End::convicted) out << "convicted: I" << report.invariant << ' ' << report.why << '\n';

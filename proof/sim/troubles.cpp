@@ -16,11 +16,12 @@ class Diary {
 public:
     Diary(World& world, Nanos end) : world_(world), begin_(Schedule::the().now()), end_(end) {}
 
-    /// `go(lasts, dice)` happens so many times; a trouble lasts up to a few leases.
-    void enter(std::string_view what, std::int64_t times, const std::function<void(Nanos, Dice)>& go) {
+    /// `go(lasts, dice)` happens so many times; a trouble lasts `millis`, or else up to a few leases.
+    void enter(std::string_view what, std::int64_t times, const std::function<void(Nanos, Dice)>& go,
+               std::int64_t millis = 0) {
         Dice dice(world_.plan.seed, what);
         for (std::int64_t i = 0; i < times; ++i) {
-            const Nanos lasts = dice.between(1, 3 * world_.plan.lease) * milli;
+            const Nanos lasts = (millis > 0 ? millis : dice.between(1, 3 * world_.plan.lease)) * milli;
             Schedule::the().at(dice.between(begin_, end_), [&world = world_, go, lasts, own = Dice(dice.next())] {
                 Nanos& until = world.evidence.trouble_until;
                 until = std::max(until, Schedule::the().now() + lasts);
@@ -80,6 +81,20 @@ void make_trouble(World& world, Fleet& fleet, Clients& clients, Nanos end) {
         world.to_store.slow_down(dice.between(1, 2 * plan.lease) * milli);
         schedule.after(lasts, [&world] { world.to_store.slow_down(0); });
     });
+    diary.enter("slow commits", plan.slow_commits, [&](Nanos lasts, Dice dice) {
+        const Nanos each = (plan.commit_time > 0 ? plan.commit_time : dice.between(1, plan.lease)) * milli;
+        evidence.struck(Trouble::commits_slow);
+        trace([&] {
+            return "COMMITS take " + std::to_string(each / milli) + " ms for " + std::to_string(lasts / milli) + " ms";
+        });
+        world.records.slow_down_commits(each, schedule.now() + lasts);
+    });
+    const auto stall = [&](Nanos lasts, Dice) {
+        evidence.struck(Trouble::commits_stalled);
+        trace([&] { return "COMMITS stall for " + std::to_string(lasts / milli) + " ms"; });
+        world.records.stall_commits(schedule.now() + lasts);
+    };
+    diary.enter("stalls", plan.stalls, stall, plan.stall_time);
     diary.enter("gate outages", plan.gate_outages, [&](Nanos lasts, Dice) {
         evidence.struck(Trouble::gate_down);
         world.to_gate.down(true);
@@ -129,6 +144,7 @@ void make_trouble(World& world, Fleet& fleet, Clients& clients, Nanos end) {
 
 void heal(World& world, Fleet& fleet) {
     for (Wire* const wire : {&world.to_store, &world.to_gate, &world.to_bank}) wire->heal();
+    world.records.end_slow_commits();
     for (std::size_t place = 0; place < fleet.size(); ++place) Schedule::the().halt(fleet.at(place)->node(), false);
     Schedule::the().no_more_naps();
     world.healed = true;
