@@ -152,7 +152,8 @@ nebis_status read_input(const char* function, const nebis_host_section* given, n
         return misuse(std::string(function) + ": a host needs `section`, and either `sql` or `redis`");
     if (known.sql) {
         nebis_host_sql sql{};
-        if (const nebis_status status = copy_sized(function, "host.sql", sizeof sql, known.sql, sql)) return status;
+        constexpr std::size_t first_size = offsetof(nebis_host_sql, resume);
+        if (const nebis_status status = copy_sized(function, "host.sql", first_size, known.sql, sql)) return status;
         if (!sql.borrow || !sql.run || !sql.give_back)
             return misuse(std::string(function) + ": host.sql needs `borrow`, `run` and `give_back`");
     }

@@ -132,7 +132,8 @@ public:
 
     /// Runs the handler, or answers from the key's record. Blocks for this call's own attempt and, if the policy says
     /// so, for another one.
-    /// **Time**: at most the time budget, the wait and the handler's own time.
+    /// **Time**: at most the time budget, the wait and the handler's own time. If no budget is set, a store that is
+    /// slow but alive gets up to 30 s.
     /// **Errors**: reported in the Answer; never throws.
     Answer run(const Operation& operation, const Request& request, const Handler& handler) const;
 

@@ -46,6 +46,11 @@ Config marking(int requests, Config config) {
     return config;
 }
 
+Config reclaiming(Config config) {
+    config.rules.waits_for_slow_store = true;
+    return config;
+}
+
 Config inside(Config config) {
     config.rules.claim_inside = true;
     return config;
@@ -118,6 +123,14 @@ std::vector<Task> sound_tasks(bool share) {
     large(marking(2, base("marks: 3 requests, one of an older release", execute, 3, {.ticks = 2, .kill = 1})));
     large(marking(
         2, asking(base("marks: resolver, operator", execute, 2, {.ticks = 2, .kill = 1, .doubt = 1, .settle = 1}))));
+    // a claim that is confirmed after its lease is made again
+    small(reclaiming(base("slow store: time, lost messages", execute, 1, {.ticks = 5, .lost = 1, .recover = 1})));
+    large(reclaiming(base("slow store: a duplicate, recovery", execute, 2, {.ticks = 3, .recover = 1})));
+    large(reclaiming(
+        base("slow store: lost messages, callers leave", execute, 2, {.ticks = 2, .lost = 1, .abandon = 1})));
+    large(reclaiming(marking(2, base("slow store: marks, kill", execute, 2, {.ticks = 3, .kill = 1}))));
+    large(reclaiming(base("slow store: atomic, broken commit", atomic, 2, {.ticks = 3, .lost = 1})));
+    large(reclaiming(base("slow store: mark, lost messages", mark, 2, {.ticks = 2, .lost = 1})));
     // atomic
     large(base("atomic: time, kill, broken commit, recovery", atomic, 2,
                {.ticks = 3, .lost = 1, .kill = 1, .recover = 1}));

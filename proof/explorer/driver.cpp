@@ -287,6 +287,7 @@ Event World::event_of(const Request& request) const {
     event.ambiguous = reply.ambiguous;
     event.ok = reply.ok;
     event.not_started = reply.not_started;
+    event.may_wait = true;
     event.version = reply.version;
     event.remaining = reply.remaining;
     event.row = {.exists = reply.row.exists,

@@ -128,7 +128,7 @@ void Instance::live() {
         // A lease must be at least twice as long as a wait for a locked row (docs/guarantees.md, "Time").
         const Nanos lock_wait = std::min<Nanos>(100, world_.plan.lease / 2) * milli;
         parts.store = model_store(world_.to_store, world_.records, static_cast<std::size_t>(world_.plan.sessions),
-                                  world_.plan.census != 0, lock_wait);
+                                  world_.plan.census != 0, lock_wait, world_.plan.watches != 0);
         if (world_.plan.own_locks)
             parts.gate = local::gate();
         else if (world_.plan.gate)

@@ -59,6 +59,7 @@ struct Plan {
                  scheduler = 0, processing_timeout = 0, own_rows = 0, breaker_failures = 0, breaker_open = 0,
                  mixed_schemes = 0, seals = 0;
     std::int64_t default_budget = 0;  ///< 1: `budget-millis` is not set
+    std::int64_t watches = 0;         ///< 1: the driver can tell a slow server from a dead connection
     std::int64_t defaults = 0;        ///< 4 means "0.4"
     std::int64_t census = 0;          ///< 1: the store counts its open records, and the gauges are compared with it
 

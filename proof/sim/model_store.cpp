@@ -2,6 +2,7 @@
 #include "model_store.hpp"
 
 #include "copies.hpp"
+#include "toolkit/session_watch.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -32,10 +33,40 @@ Wire::Way way_for(const RecordServer& server, std::span<const Request> batch) {
     return std::ranges::any_of(batch, writes_journal) ? Wire::Way::once : Wire::Way::repeatable;
 }
 
+using driver::SessionWatch;
+
+Deadline deadline_of(Nanos moment) { return Deadline(std::chrono::nanoseconds(moment)); }
+
+class KeptSession final : public SessionWatch::Unanswered {
+public:
+    explicit KeptSession(std::shared_ptr<const void> connection) : connection_(std::move(connection)) {}
+    bool has_reply() noexcept override { return false; }
+
+private:
+    std::shared_ptr<const void> connection_;
+};
+
+Result<SessionWatch::Ask> open_spare(Wire& wire, RecordServer& server) {
+    using Sessions = std::vector<driver::BusySession>;
+    const auto list = [&server](const auto& answer) {
+        Sessions sessions;
+        for (const Nanos since : server.waiting_commits())
+            sessions.push_back({std::chrono::milliseconds((Schedule::the().now() - since) / milli)});
+        answer(std::move(sessions));
+    };
+    return SessionWatch::Ask(
+        [&wire, list, connection = server.open_session(Schedule::the().node())](Deadline deadline) -> Result<Sessions> {
+            auto delivery = wire.ask<Sessions>(list, moment_of(deadline));
+            if (!delivery.reply) return no_word(false);
+            return *std::move(delivery.reply);
+        });
+}
+
 class Session : public StoreSession {
 public:
-    Session(Wire& wire, RecordServer& server, Nanos lock_wait)
-        : wire_(wire),
+    Session(Wire& wire, RecordServer& server, Nanos lock_wait, std::shared_ptr<SessionWatch> watch = nullptr)
+        : watch_(std::move(watch)),
+          wire_(wire),
           server_(server),
           lock_wait_(lock_wait),
           connection_(server.open_session(Schedule::the().node())) {}
@@ -62,7 +93,7 @@ public:
             [&server = server_, work](const auto& answer) {
                 finish_some(server, std::make_shared<Finishing>(*work), answer, Schedule::the().now());
             },
-            moment_of(deadline), way_for(server_, in));
+            moment_of(deadline), way_for(server_, in), watching(deadline));
         spread<true>(std::move(delivery), out);
     }
 
@@ -108,6 +139,16 @@ protected:
     RecordServer& server() const noexcept { return server_; }
 
 private:
+    Wire::Await watching(Deadline deadline) const {
+        if (!watch_) return nullptr;
+        return [this, deadline](const std::function<bool(Nanos)>& has_reply) {
+            const Deadline sent = deadline_of(Schedule::the().now());
+            const auto end = watch_->await(sent, deadline, [&](Deadline until) { return has_reply(moment_of(until)); });
+            if (end == SessionWatch::End::unanswered)
+                watch_->keep(SessionWatch::Use::requests, sent, std::make_unique<KeptSession>(connection_));
+        };
+    }
+
     template <bool writes, class Outcome>
     static void spread(Delivery<std::vector<Result<Outcome>>> delivery, std::span<Result<Outcome>> out) {
         for (std::size_t i = 0; i < out.size(); ++i)
@@ -126,7 +167,7 @@ private:
                 for (const Request& request : kept->requests) outcomes.push_back(step(server, request));
                 server.commit_batch(node, [answer, outcomes, in_use = session.lock()] { answer(outcomes); });
             },
-            moment_of(deadline), way_for(server_, in));
+            moment_of(deadline), way_for(server_, in), watching(deadline));
         spread<writes>(std::move(delivery), out);
     }
 
@@ -173,6 +214,7 @@ private:
         answer(std::move(outcomes));
     }
 
+    std::shared_ptr<SessionWatch> watch_;
     Wire& wire_;
     RecordServer& server_;
     Nanos lock_wait_;
@@ -190,8 +232,12 @@ public:
 
 class ModelStore final : public Store {
 public:
-    ModelStore(Wire& wire, RecordServer& server, std::size_t sessions, bool counts, Nanos lock_wait)
-        : wire_(wire), server_(server), sessions_(sessions), counts_(counts), lock_wait_(lock_wait) {}
+    ModelStore(Wire& wire, RecordServer& server, std::size_t sessions, bool counts, Nanos lock_wait, bool watches)
+        : wire_(wire), server_(server), sessions_(sessions), counts_(counts), lock_wait_(lock_wait) {
+        if (watches)
+            watched_.watch =
+                std::make_shared<SessionWatch>([&wire, &server](Deadline) { return open_spare(wire, server); });
+    }
 
     std::string_view name() const noexcept override { return "model"; }
     StoreTraits traits() const noexcept override {
@@ -205,10 +251,12 @@ public:
     }
     Result<void> create_schema(Deadline) override { return {}; }
     Result<std::unique_ptr<StoreSession>> open(Deadline deadline) override {
-        if (const auto reached = verify(deadline); !reached) return reached.error();
+        if (const auto admitted = watched_.admit(deadline); !admitted) return admitted.error();
+        if (const auto reached = verify(base::ServerWait::extended(deadline)); !reached) return reached.error();
         if (counts_)
-            return std::unique_ptr<StoreSession>(std::make_unique<CountingSession>(wire_, server_, lock_wait_));
-        return std::unique_ptr<StoreSession>(std::make_unique<Session>(wire_, server_, lock_wait_));
+            return std::unique_ptr<StoreSession>(
+                std::make_unique<CountingSession>(wire_, server_, lock_wait_, watched_.watch));
+        return std::unique_ptr<StoreSession>(std::make_unique<Session>(wire_, server_, lock_wait_, watched_.watch));
     }
 
 private:
@@ -217,13 +265,14 @@ private:
     const std::size_t sessions_;
     const bool counts_;
     const Nanos lock_wait_;
+    driver::Watched watched_;
 };
 
 }  // namespace
 
-std::shared_ptr<Store> model_store(Wire& wire, RecordServer& server, std::size_t sessions, bool counts,
-                                   Nanos lock_wait) {
-    return std::make_shared<ModelStore>(wire, server, sessions, counts, lock_wait);
+std::shared_ptr<Store> model_store(Wire& wire, RecordServer& server, std::size_t sessions, bool counts, Nanos lock_wait,
+                                   bool watches) {
+    return std::make_shared<ModelStore>(wire, server, sessions, counts, lock_wait, watches);
 }
 
 }  // namespace nebis::sim

@@ -11,8 +11,9 @@ namespace nebis::sim {
 
 /// A driver as it should be, for a server that is reached over a wire as it shouldn't.
 /// A finish waits up to `lock_wait` for a row that a transaction holds.
-std::shared_ptr<Store> model_store(Wire& wire, RecordServer& server, std::size_t sessions, bool counts,
-                                   Nanos lock_wait);
+/// With `watches`, it asks the server about a silent session, as the drivers of database servers do.
+std::shared_ptr<Store> model_store(Wire& wire, RecordServer& server, std::size_t sessions, bool counts, Nanos lock_wait,
+                                   bool watches);
 
 /// What an `atomic` body does in its transaction: it happens with the commit, or not at all.
 class Business {

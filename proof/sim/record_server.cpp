@@ -25,6 +25,8 @@ protocol::StoreTime RecordServer::time() const {
 }
 
 void RecordServer::jump(Nanos by) {
+    // The checker reads a row's lease by the clock of its commit.
+    while (!waiting_.empty()) complete(waiting_.begin()->first);
     ahead_ += by;
     auto& stray = evidence_.circumstances.clock_strays;
     stray = std::max(stray, std::abs(ahead_) / milli + 1);

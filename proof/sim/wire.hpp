@@ -5,6 +5,7 @@
 #include "knobs.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <set>
@@ -30,10 +31,13 @@ public:
     /// Whether somebody on the way may send it again by himself.
     enum class Way : std::uint8_t { once, repeatable };
 
+    /// Waits for a reply in its own way. `has_reply(until)` waits until that moment at most.
+    using Await = std::function<void(const std::function<bool(Nanos)>& has_reply)>;
+
     /// `serve(answer)` runs at the server, once or twice or never; it calls `answer(Reply)` now or later. The caller
-    /// waits no longer than `until`.
+    /// waits no longer than `until`, unless `await` does.
     template <class Reply, class Serve>
-    Delivery<Reply> ask(Serve serve, Nanos until, Way way = Way::repeatable) {
+    Delivery<Reply> ask(Serve serve, Nanos until, Way way = Way::repeatable, const Await& await = nullptr) {
         Schedule& schedule = Schedule::the();
         const Nanos asked = schedule.now();
         const bool deaf = deaf_.contains(schedule.node());
@@ -62,8 +66,15 @@ public:
         };
         if (!trip.request_lost) schedule.after(trip.out, arrive);
         if (trip.again > 0) schedule.after(trip.out + trip.again, arrive);
-        const Nanos end = std::min(until, trip.breaks);
-        while (!*letter && schedule.now() < end) schedule.sleep(letter.get(), end);
+        const auto has_reply = [&](Nanos latest) {
+            const Nanos end = std::min(latest, trip.breaks);
+            while (!*letter && schedule.now() < end) schedule.sleep(letter.get(), end);
+            return *letter || schedule.now() >= trip.breaks;
+        };
+        if (await)
+            await(has_reply);
+        else
+            has_reply(until);
         Delivery<Reply> delivery;
         delivery.reply.swap(*letter);
         heard(delivery.reply.has_value(), deaf, asked, until);

@@ -99,6 +99,7 @@ struct OperationSettings {
     OnStoreFailure on_store_failure = OnStoreFailure::deny;
     bool fail_open = true;
     std::chrono::milliseconds budget{3'000};  ///< resolved: shorter than the lease
+    bool waits_for_slow_store = false;  ///< resolved: claims and marks wait beyond `budget` for a store that is alive
 
     // limits and snapshots
     std::size_t quota_new_keys = 0;  ///< per caller and `quota_window`; 0: no quota

@@ -239,6 +239,10 @@ private:
         if (op_.mode != Mode::mark && op_.budget >= op_.lease) op_.budget = op_.lease / 2;
         if (layer("budget-millis") == Layer::built_in && op_.mode != Mode::mark)
             op_.budget = std::min(op_.budget, op_.lease / 2);
+        // After a long wait, a short retention could have ended for the request that this one repeats.
+        op_.waits_for_slow_store = layer("budget-millis") == Layer::built_in &&
+                                   op_.on_store_failure == OnStoreFailure::deny &&
+                                   op_.retention >= std::chrono::minutes(1);
         op_.local_cache = std::min(op_.local_cache, op_.retention);
         if (op_.mode != Mode::atomic) op_.claim = Claim::before;
         if (op_.mode == Mode::atomic && layer("unlisted") == Layer::built_in) op_.unlisted = Unlisted::fail;

@@ -92,7 +92,7 @@ Action RequestMachine::send_begin(Millis now) {
 Action RequestMachine::begun(const Event& event) {
     using Kind = BeginOutcome::Kind;
     switch (event.begin) {
-        case Kind::acquired: return acquired(event.now, event.version);
+        case Kind::acquired: first_sent_ = std::max(first_sent_, event.sent); return acquired(event.now, event.version);
         case Kind::in_progress:
             if (event.ours) {  // our own insert, whose reply was lost
                 if (event.remaining > 0) return acquired(event.now, event.version);

@@ -3,6 +3,7 @@
 #include "protocol/request_machine.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace nebis::protocol {
 
@@ -184,7 +185,7 @@ Action RequestMachine::finish_ended(const Event& event) {
             recording_ = true;  // answer now, and keep trying to write the record
             return answer(then_);
         }
-        if (recording_ && spent >= rules_->record_for) return leave(event.now);
+        if (recording_ && spent >= rules_->record_for && !event.write_pending) return leave(event.now);
         // Repeating the compare-and-set is safe: if the first was applied, the second finds our own final row.
         return back_off(State::finish_waiting, event.now);
     }
@@ -203,6 +204,8 @@ Action RequestMachine::finish_ended(const Event& event) {
 }
 
 Action RequestMachine::give_back(Millis now) {
+    const bool is_claiming = state_ == State::beginning || state_ == State::reading_back;
+    late_claim_ = rules_->waits_for_slow_store && is_claiming && now >= lease_end();
     tries_ = 0;
     phase_started_ = now;
     back_off_ = rules_->retry_first;
@@ -220,6 +223,14 @@ Action RequestMachine::send_give_back(Millis now) {
 
 Action RequestMachine::gave_back(const Event& event) {
     acquired_ = false;
+    late_claim_ = late_claim_ && event.may_wait && !abandoned_;
+    if (late_claim_ && event.kind == Event::Kind::finish_failed)
+        return wait(State::give_back_waiting, event.now + std::min(slow_commit_pause, rules_->retry_max));
+    if (std::exchange(late_claim_, false)) {
+        version_ = 0;
+        return begin(event.now);
+    }
+    if (event.write_pending) phase_started_ = event.now;
     giving_back_ = event.kind == Event::Kind::finish_failed && worth_another_try(event.now);
     if (giving_back_ && answered_) return back_off(State::give_back_waiting, event.now);
     if (answered_) return leave(event.now);
@@ -233,9 +244,11 @@ bool RequestMachine::worth_another_try(Millis now) const noexcept {
 /// A begin whose reply was lost may be applied after this request has ended. Once its deadline has passed, the record
 /// is read, and a claim that it created is given back. A version under which our handler ran is not changed.
 /// The deadline does not limit the begin's commit, which may wait for a disk or a replica. So if no claim of ours has
-/// appeared, a free key is read again for `record_for`.
+/// appeared, a free key is read again for `record_for`. That time starts only when the store has ended the write, and
+/// until then a shutdown waits.
 Action RequestMachine::orphan(const Event& event) {
     const RowView& row = event.row;
+    if (event.write_pending) phase_started_ = event.now;
     if (event.kind == Event::Kind::find_failed) {
         if (worth_another_try(event.now)) return back_off(State::orphan_waiting, event.now);
     } else if (row.exists && row.ours && !(ran_ && row.version == version_) &&
@@ -244,6 +257,8 @@ Action RequestMachine::orphan(const Event& event) {
         version_ = row.version;
         stray_ = false;
         return give_back(event.now);
+    } else if (event.write_pending && version_ == 0 && !ran_) {
+        return wait(State::orphan_waiting, event.now + std::min(slow_commit_pause, rules_->retry_max));
     } else if (row.is_free() && version_ == 0 && !ran_ && event.now - phase_started_ < rules_->record_for) {
         Action pause = wait(State::orphan_waiting, event.now + rules_->retry_max);
         pause.background = true;

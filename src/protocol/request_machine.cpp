@@ -187,7 +187,7 @@ std::array<std::uint64_t, 3> RequestMachine::digest(Millis now) const noexcept {
                          static_cast<std::uint64_t>(std::min(tries_, least_tries)) << 24;
     std::uint64_t flags = 0;
     for (bool flag : {lock_, lock_sure_, acquired_, answered_, abandoned_, ran_, unprotected_, begin_resent_, stray_,
-                      asked_, keep_, recording_, giving_back_, wait_after_leave_, maybe_, sought_mark_})
+                      asked_, keep_, recording_, giving_back_, wait_after_leave_, maybe_, sought_mark_, late_claim_})
         flags = flags << 1 | static_cast<std::uint64_t>(flag);
     // Times older than any rule considers are equivalent, and so are all deadlines that have passed.
     const auto since = [now](Millis moment, Millis bound) {

@@ -23,12 +23,13 @@ using Millis = std::int64_t;  ///< monotonic milliseconds of the process
 struct Rules {
     Mode mode = Mode::execute;
     bool claim_inside = false;
-    bool gate = true;                ///< a gate is configured
-    bool cache_only = false;         ///< the gate grants only the right to cache the result, and excludes nobody
-    bool fail_open = true;           ///< a failing gate lets the request pass on to the store
-    bool allow_unprotected = false;  ///< `on-store-failure: allow`
-    bool wait_for_answer = false;    ///< `duplicate-handler: wait`
-    bool refuse_finished = false;    ///< `on-finished: refuse`
+    bool gate = true;                   ///< a gate is configured
+    bool cache_only = false;            ///< the gate grants only the right to cache the result, and excludes nobody
+    bool fail_open = true;              ///< a failing gate lets the request pass on to the store
+    bool allow_unprotected = false;     ///< `on-store-failure: allow`
+    bool wait_for_answer = false;       ///< `duplicate-handler: wait`
+    bool refuse_finished = false;       ///< `on-finished: refuse`
+    bool waits_for_slow_store = false;  ///< a claim that is confirmed after its lease is made again
     OnUnknown on_unknown = OnUnknown::hold;
     bool resolver = false;  ///< a resolver is configured
     Millis lease = 10'000;
@@ -101,8 +102,12 @@ struct Event {
     bool not_started = false;  ///< handled: the handler was never started (executor refused, drained)
     bool unseen = false;       ///< start: the key filter has not seen this key, so the gate is skipped
     bool over_quota = false;   ///< start: the caller may create no new key; known keys are answered
+    bool may_wait = false;     ///< finished, finish_failed: the caller still has time for a slow store
+    /// found, find_failed, finish_failed: the store has not answered an earlier write yet, and may still commit it
+    bool write_pending = false;
     std::uint64_t version = 0;
     Millis remaining = 0;
+    Millis sent = 0;  ///< begun as acquired: the begin left its queue no earlier than this
     /// begun as in_progress: the lease has expired, and this new process may recover the record from this time on
     Millis recoverable_at = 0;
     Millis waited = 0;  ///< start: the part of `wait` already spent on a leader in this process
@@ -233,6 +238,8 @@ private:
     static constexpr std::uint8_t least_tries = 6;
     /// The minimum polling interval of a waiting duplicate. A change notification may end the wait sooner.
     static constexpr Millis shortest_wait = 20;
+    /// The pause before a record is tried again while a slow commit holds it.
+    static constexpr Millis slow_commit_pause = 200;
 
     // One step each; the event's handling by state is in `on`.
     Action started(const Event& event);
@@ -302,6 +309,7 @@ private:
     bool keep_ = false;          ///< leave keeps the answered result
     bool recording_ = false;     ///< the caller has its answer; the record is still being written
     bool giving_back_ = false;   ///< answered already; the claim is still to be given back
+    bool late_claim_ = false;    ///< the claim that is being given back was confirmed after its lease
     bool wait_after_leave_ = false;
     bool maybe_ = false;
     std::uint8_t tries_ = 0;

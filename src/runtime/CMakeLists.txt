@@ -5,6 +5,7 @@ nebis_core_part(runtime
             maintenance/standing_entries.cpp attempt/step_obstacles.cpp
             attempt/step_conclusion.cpp attempt/step_run.cpp attempt/stored_response.cpp attempt/write_marks.cpp
             backend/admin_client.cpp backend/batch_queue.cpp backend/gate_client.cpp backend/job.cpp backend/store_client.cpp
+            backend/locked_records.cpp backend/store_pace.cpp
             call/admit.cpp call/backend_actions.cpp call/begin_handoff.cpp call/call.cpp call/completion.cpp
             call/delivery.cpp call/handler_actions.cpp call/hosted_attempt.cpp call/out_of_resources.cpp call/previous_keys.cpp
             call/request_log.cpp call/request_report.cpp call/senders.cpp call/simulated_crash.cpp call/step_actions.cpp

@@ -29,7 +29,7 @@ protected:
                            return nullptr;
                        },
                        [](void*, void*, const nebis_statement* const*, std::size_t, std::int64_t, nebis_sql_reply*) {},
-                       [](void* context, void*, int discard) { of(context).discarded += discard; }};
+                       [](void* context, void*, int discard) { of(context).discarded += discard; }, nullptr};
     nebis_host_section host{
         sizeof host, "datasources.primary", this, [](void* context) { ++of(context).released; }, &sql, nullptr};
 };

@@ -71,7 +71,7 @@ public:
     std::shared_ptr<Store> make() {
         if (made_++ == 0) {
             const std::string address = name_ == "h2" ? "" : nebis::test::Server::shared(name_).address();
-            drivers_ = java_drivers("datasources.primary", "sql", name_, address);
+            drivers_ = java_drivers("datasources.primary", "resuming-sql", name_, address);
         }
         const std::string table = "case_" + std::to_string(made_);
         auto store = open(table);

@@ -180,6 +180,10 @@ std::unique_ptr<SqlServer> SqlServer::start_with_tls(const std::string& kind) {
     return start_server(kind, "-tls", true, false);
 }
 
+std::unique_ptr<SqlServer> SqlServer::start_replicated(const std::string& kind) {
+    return start_server(kind, "-replicated", true, false);
+}
+
 SqlServer& SqlServer::shared(const std::string& kind) {
     static std::map<std::string, std::unique_ptr<SqlServer>> servers;
     auto& server = servers[kind];

@@ -54,6 +54,8 @@ public:
     /// A server that keeps every commit when it is killed.
     static std::unique_ptr<SqlServer> start_durable(const std::string& kind);
     static std::unique_ptr<SqlServer> start_with_tls(const std::string& kind);
+    /// A primary whose commits wait for its standby.
+    static std::unique_ptr<SqlServer> start_replicated(const std::string& kind);
     /// The process's one quick server of that kind, started by the first call.
     static SqlServer& shared(const std::string& kind);
 

@@ -4,6 +4,7 @@
 #include "errors.hpp"
 #include "nebis/plain_sql.hpp"
 
+#include <cstddef>
 #include <utility>
 
 struct nebis_sql_reply {
@@ -43,6 +44,17 @@ public:
         return send(statements, ends ? NEBIS_SQL_ENDS_TRANSACTION : NEBIS_SQL_IN_TRANSACTION, deadline);
     }
 
+    bool can_resume() const noexcept override {
+        return host_->sql()->size > offsetof(nebis_host_sql, resume) && host_->sql()->resume != nullptr;
+    }
+
+    plain_sql::Replies resume(std::optional<Deadline> deadline) override {
+        nebis_sql_reply reply;
+        const std::int64_t timeout = deadline ? std::max<std::int64_t>(1, sql_timeout_millis(*deadline)) : 0;
+        host_->sql()->resume(host_->context(), handle_, timeout, &reply);
+        return checked(reply);
+    }
+
     void discard() noexcept override { discard_ = true; }
 
 private:
@@ -63,15 +75,20 @@ private:
         nebis_sql_reply reply;
         reply.phase = phase;
         host_->sql()->run(host_->context(), handle_, list.data(), list.size(), timeout, &reply);
+        count_ = list.size();
+        return checked(reply);
+    }
+
+    plain_sql::Replies checked(nebis_sql_reply& reply) {
         const std::size_t done = reply.result.replies.size();
-        if (!reply.damaged && (reply.result.failure ? done < list.size() : done == list.size()))
-            return std::move(reply.result);
+        if (!reply.damaged && (reply.result.failure ? done < count_ : done == count_)) return std::move(reply.result);
         discard();
         return {{}, plain_sql::Failure{"08006", 0, "the program did not report one result for each statement", true}};
     }
 
     std::shared_ptr<Host> host_;
     void* handle_;
+    std::size_t count_ = 0;  ///< the statements of the last `send`
     bool discard_ = false;
 };
 
@@ -159,6 +176,14 @@ void nebis_sql_done(nebis_sql_reply* reply, int64_t changed) {
 void nebis_sql_fail(nebis_sql_reply* reply, const char* sqlstate, int vendor_code, const char* message, int sent) {
     nebis::c::change_sql_reply(reply, [&] {
         reply->result.failure = {sqlstate ? sqlstate : "", vendor_code, message ? message : "", sent != 0};
+        return NEBIS_OK;
+    });
+}
+
+void nebis_sql_running(nebis_sql_reply* reply) {
+    nebis::c::change_sql_reply(reply, [&] {
+        reply->result.failure = {"08006", 0, "no reply in time", true};
+        reply->result.running = true;
         return NEBIS_OK;
     });
 }

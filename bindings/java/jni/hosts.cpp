@@ -15,6 +15,7 @@ nebis_host_section host_of(const char* section, std::string_view kind, Upcall* u
     const auto release = [](void* context) { delete static_cast<Upcall*>(context); };
     nebis_host_section host{sizeof host, section, upcall, release, nullptr, nullptr};
     if (kind == "sql") host.sql = &sql_functions;
+    if (kind == "resuming-sql") host.sql = &resuming_sql_functions;
     if (kind == "redis") host.redis = &redis_functions;
     return host;
 }

@@ -9,7 +9,7 @@
 namespace nebis::jni {
 
 /// The functions of io.nebis.jni.SqlHost. Their context is an `Upcall`.
-extern const nebis_host_sql sql_functions;
+extern const nebis_host_sql sql_functions, resuming_sql_functions;
 
 /// Describes an io.nebis.jni.Host of this kind. Its `release` deletes `upcall`.
 nebis_host_section host_of(const char* section, std::string_view kind, Upcall* upcall) noexcept;

@@ -6,7 +6,9 @@
 namespace nebis::jni {
 namespace {
 
-enum SqlFunction { sql_borrow, sql_run, sql_give_back };
+enum SqlFunction { sql_borrow, sql_run, sql_give_back, sql_resume };
+/// Follows the results of a call.
+enum SqlEnd { sql_done, sql_failed, sql_running };
 
 /// `write` packs the arguments, and `read` unpacks the result, which a failure may follow.
 template <class Write, class Read>
@@ -17,7 +19,9 @@ void call_sql_host(void* context, SqlFunction function, nebis_sql_reply* reply, 
         auto in = static_cast<const Upcall*>(context)->call(function, out);
         if (!in) throw std::runtime_error("the call into Java failed");
         read(*in);
-        if (in->number() == 0) return;
+        const std::int64_t end = in->number();
+        if (end == sql_running) nebis_sql_running(reply);
+        if (end != sql_failed) return;
         const char* sqlstate = in->name();
         const auto vendor_code = static_cast<int>(in->number());
         const char* message = in->name();
@@ -41,6 +45,10 @@ void read_sql_result(Reader& in, nebis_sql_reply* reply) {
     nebis_sql_done(reply, in.number());
 }
 
+void read_sql_results(Reader& in, nebis_sql_reply* reply) {
+    for (std::int64_t left = in.number(); left > 0; --left) read_sql_result(in, reply);
+}
+
 void* borrow_sql(void* context, nebis_sql_purpose purpose, std::int64_t timeout_millis, nebis_sql_reply* reply) {
     std::int64_t id = 0;
     call_sql_host(
@@ -56,9 +64,14 @@ void run_sql(void* context, void* connection, const nebis_statement* const* stat
         out.number(nebis_sql_phase_of(reply)).number(static_cast<std::int64_t>(count));
         for (std::size_t i = 0; i < count; ++i) out.statement(*statements[i]);
     };
-    call_sql_host(context, sql_run, reply, write, [&](Reader& in) {
-        for (std::int64_t left = in.number(); left > 0; --left) read_sql_result(in, reply);
-    });
+    call_sql_host(context, sql_run, reply, write, [&](Reader& in) { read_sql_results(in, reply); });
+}
+
+void resume_sql(void* context, void* connection, std::int64_t timeout_millis, nebis_sql_reply* reply) {
+    const auto write = [&](Writer& out) {
+        out.number(reinterpret_cast<std::int64_t>(connection)).number(timeout_millis);
+    };
+    call_sql_host(context, sql_resume, reply, write, [&](Reader& in) { read_sql_results(in, reply); });
 }
 
 void give_back_sql(void* context, void* connection, int discard) {
@@ -68,6 +81,7 @@ void give_back_sql(void* context, void* connection, int discard) {
 
 }  // namespace
 
-const nebis_host_sql sql_functions{sizeof sql_functions, borrow_sql, run_sql, give_back_sql};
+const nebis_host_sql sql_functions{sizeof sql_functions, borrow_sql, run_sql, give_back_sql, nullptr};
+const nebis_host_sql resuming_sql_functions{sizeof sql_functions, borrow_sql, run_sql, give_back_sql, resume_sql};
 
 }  // namespace nebis::jni

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "nebis/store.hpp"
+#include "sql/server_activity.hpp"
 #include "toolkit/user_watch.hpp"
 
 #include <algorithm>
@@ -23,9 +24,11 @@ class ConnectionPool : public std::enable_shared_from_this<ConnectionPool<Connec
 public:
     using Open = std::function<Result<std::unique_ptr<Connection>>(const std::string& kind, Deadline deadline)>;
 
-    /// `full` is returned when no connection becomes free within `wait`.
-    ConnectionPool(std::size_t most, std::chrono::milliseconds wait, Error full, Open open)
-        : most_(most), wait_(wait), full_(std::move(full)), open_(std::move(open)) {}
+    /// `full` is returned when no connection becomes free within `wait`. With `watch`, the wait continues while the
+    /// connections are in use because the server is slow.
+    ConnectionPool(std::size_t most, std::chrono::milliseconds wait, Error full, Open open,
+                   std::shared_ptr<SessionWatch> watch = nullptr)
+        : most_(most), wait_(wait), full_(std::move(full)), open_(std::move(open)), watch_(std::move(watch)) {}
 
     /// The connection returns to the pool when the pointer is released, if it is healthy and outside a transaction.
     /// **Time**: at most `wait` for a free slot, plus the time of `open` for a new connection. **Errors**: `full`, or
@@ -33,9 +36,14 @@ public:
     Result<std::shared_ptr<Connection>> lend(const std::string& kind, Deadline deadline) {
         std::unique_ptr<Connection> connection;
         {
-            const auto until = std::min(deadline, std::chrono::steady_clock::now() + wait_);
+            const Deadline since = std::chrono::steady_clock::now();
+            const Deadline limit = std::min<Deadline>(deadline, since + base::max_wait_for_slow_store);
+            Deadline until = std::min(deadline, since + wait_);
             std::unique_lock lock(mutex_);
-            if (!returned_.wait_until(lock, until, [this] { return lent_ < most_; })) return full_;
+            while (!returned_.wait_until(lock, until, [this] { return lent_ < most_; })) {
+                if (watch_) until = std::min(limit, watch_->extend_while_busy(until));
+                if (until <= std::chrono::steady_clock::now()) return full_;
+            }
             ++lent_;
             connection = pick(kind);
         }
@@ -88,6 +96,7 @@ private:
     const std::chrono::milliseconds wait_;
     const Error full_;
     const Open open_;
+    const std::shared_ptr<SessionWatch> watch_;
     std::mutex mutex_;
     std::condition_variable returned_;
     std::size_t lent_ = 0;
@@ -98,17 +107,21 @@ private:
 template <class Options, class Connection>
 class ServerPool {
 public:
-    using Open = Result<std::unique_ptr<Connection>> (*)(const Options&, const std::string& kind, Deadline);
+    using Open = Result<std::unique_ptr<Connection>> (*)(const Options&, const Watched&, const std::string& kind,
+                                                         Deadline);
 
-    /// `full_code` is the code of the `overloaded` error that `lend` returns when all connections are in use.
+    /// `full_code` is the code of the `overloaded` error that `lend` returns when all connections are in use. A
+    /// time limit that the user has shortened also holds for a slow server.
     ServerPool(Options options, const std::string& server, const char* full_code, Open open)
         : options_(std::move(options)),
+          watch_(watch_server<Connection>(options_, options_.statement_timeout >= Options().statement_timeout)),
           connections_(std::make_shared<ConnectionPool<Connection>>(
               options_.connections, options_.connection_wait,
               Error(ErrorKind::overloaded, "all connections for `atomic` of this " + server + " database are in use",
                     {}, "raise `connections`, shorten the handlers, or run fewer at a time")
                   .with_code(full_code),
-              std::bind_front(open, options_))) {}
+              std::bind_front(open, options_, Watched{watch_}),
+              options_.connection_wait >= Options().connection_wait ? watch_ : nullptr)) {}
 
     const Options& options() const noexcept { return options_; }
     Result<std::shared_ptr<Connection>> lend(const std::string& kind, Deadline deadline) {
@@ -117,6 +130,7 @@ public:
 
 private:
     const Options options_;
+    const std::shared_ptr<SessionWatch> watch_;
     const std::shared_ptr<ConnectionPool<Connection>> connections_;
 };
 

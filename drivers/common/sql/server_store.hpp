@@ -5,6 +5,7 @@
 #include "nebis/key_check.hpp"
 #include "sql/plain_session.hpp"
 #include "sql/schema_checks.hpp"
+#include "sql/server_activity.hpp"
 
 #include <atomic>
 #include <memory>
@@ -15,7 +16,11 @@ namespace nebis::driver {
 
 /// The base of the MySQL and PostgreSQL stores: opens connections and applies `create-schema` once.
 template <class Options, class Connection>
-class ServerStore : public Store, public KeyCheck, public AdminStore, public PlainSessions {
+class ServerStore : public Store,
+                    public KeyCheck,
+                    public AdminStore,
+                    public PlainSessions,
+                    public protocol::LockHolders {
 public:
     StoreTraits traits() const noexcept override {
         StoreTraits traits;
@@ -30,9 +35,15 @@ public:
     }
 
     Result<std::unique_ptr<PlainSession>> open_plain(Deadline deadline) const override {
-        auto connection = Connection::open(options_, deadline);
+        auto connection = Connection::open(options_, deadline, {watch_, SessionWatch::Use::other});
         if (!connection) return std::move(connection).error();
         return std::unique_ptr<PlainSession>(std::make_unique<PlainSessionOn<Connection>>(*std::move(connection)));
+    }
+
+    Result<std::vector<protocol::IdleTransaction>> idle_transactions(Deadline deadline) const override {
+        const auto query = open_for_activity<Connection>(options_, deadline);
+        if (!query) return query.error();
+        return find_idle_transactions(Connection::family, table_, *query, deadline);
     }
 
     const Options& options() const noexcept { return options_; }
@@ -47,14 +58,15 @@ protected:
     /// Called with each connection that `ready` opens.
     virtual void connected(const Connection&) {}
 
-    Result<std::unique_ptr<Connection>> connect(Deadline deadline) const {
+    Result<std::unique_ptr<Connection>> connect(Deadline deadline,
+                                                SessionWatch::Use use = SessionWatch::Use::other) const {
         if (!names_.allows(table_)) return names_.error();
-        return Connection::open(options_, deadline);
+        return Connection::open(options_, deadline, {watch_, use});
     }
 
     /// Connects, and creates the tables if `create-schema` is set and this store has not done so yet.
-    Result<std::unique_ptr<Connection>> ready(Deadline deadline) {
-        auto connection = connect(deadline);
+    Result<std::unique_ptr<Connection>> ready(Deadline deadline, SessionWatch::Use use = SessionWatch::Use::other) {
+        auto connection = connect(deadline, use);
         if (connection) connected(**connection);
         if (!connection || !options_.create_schema || tables_created_.load()) return connection;
         if (auto created = create_tables(**connection, deadline); !created) return std::move(created).error();
@@ -67,6 +79,7 @@ protected:
 
 private:
     const TableNameRule names_;
+    const std::shared_ptr<SessionWatch> watch_ = watch_server<Connection>(options_);
     std::atomic<bool> tables_created_{false};
 };
 

@@ -19,10 +19,11 @@ Session::Session(Options options, std::string table, std::unique_ptr<Connection>
       table_(std::move(table)),
       quoted_("`" + table_ + "`"),
       archive_("`" + driver::archive_of(table_) + "`"),
+      watched_(connection ? connection->watched() : driver::Watched{}),
       connection_(std::move(connection)) {}
 
 Result<Answers> Session::run(const Script& script, Deadline deadline) {
-    const auto open = [&] { return Connection::open(options_, deadline); };
+    const auto open = [&] { return Connection::open(options_, deadline, watched_); };
     if (!connection_ || !connection_->usable()) {
         connection_.reset();
         auto opened = open();

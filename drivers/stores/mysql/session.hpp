@@ -105,6 +105,7 @@ private:
 
     Options options_;
     std::string table_, quoted_, archive_;
+    driver::Watched watched_;
     std::unique_ptr<Connection> connection_;
     int looks_first_ = 0;  ///< so many further batches look for their rows before they insert
 };

@@ -48,7 +48,7 @@ Result<void> MysqlStore::create_tables(Connection& connection, Deadline deadline
 }
 
 Result<std::unique_ptr<StoreSession>> MysqlStore::open(Deadline deadline) {
-    auto connection = ready(deadline);
+    auto connection = ready(deadline, driver::SessionWatch::Use::requests);
     if (!connection) return std::move(connection).error();
     if ((*connection)->is_tidb()) return tidb_->open(deadline);
     // Reports a missing table now instead of at the first request, even if `verify` was not called.

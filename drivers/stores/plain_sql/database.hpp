@@ -3,6 +3,7 @@
 
 #include "dialect.hpp"
 #include "sql/schema_checks.hpp"
+#include "sql/server_activity.hpp"
 
 #include <mutex>
 
@@ -13,8 +14,7 @@ inline constexpr driver::TableNameRule table_names{55, "", true};
 /// What a store shares with its sessions. **Threads**: safe.
 class Database {
 public:
-    Database(std::shared_ptr<ConnectionSource> connections, Options its_options, std::string its_table)
-        : source(std::move(connections)), options(its_options), table(std::move(its_table)) {}
+    Database(std::shared_ptr<ConnectionSource> connections, Options its_options, std::string its_table);
 
     /// Empty until the server has answered once.
     std::optional<Dialect> dialect() const {
@@ -26,6 +26,10 @@ public:
         dialect_ = dialect;
     }
 
+    /// Borrows a connection for a query about the server's sessions.
+    Result<driver::ActivityRows> query_activity(const std::string& sql, Deadline deadline) const;
+    driver::SessionWatch& watch() noexcept { return watch_; }
+
     const std::shared_ptr<ConnectionSource> source;
     const Options options;
     const std::string table;
@@ -33,6 +37,7 @@ public:
 private:
     mutable std::mutex mutex_;  ///< guards `dialect_`
     std::optional<Dialect> dialect_;
+    driver::SessionWatch watch_;  ///< last, because its thread uses the other members
 };
 
 }  // namespace nebis::plain_sql

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "nebis/plain_sql.hpp"
+#include "sql/server_activity.hpp"
 #include "sql/upsert.hpp"
 
 #include <string>
@@ -32,6 +33,11 @@ struct Dialect {
     bool is(Product other) const noexcept { return product == other; }
     bool innodb() const noexcept { return is(Product::mysql) || is(Product::mariadb); }
     bool mysql_family() const noexcept { return innodb() || is(Product::tidb); }
+    /// Whether the server can be asked what its sessions are doing.
+    bool shows_activity() const noexcept { return innodb() || is(Product::postgres); }
+    driver::ServerFamily family() const noexcept {
+        return mysql_family() ? driver::ServerFamily::mysql : driver::ServerFamily::postgres;
+    }
 
     std::string title() const;
     /// Returns an error code with the native driver's prefix, such as "mysql-no-table".

@@ -42,6 +42,12 @@ Result<std::unique_ptr<StoreSession>> PlainStore::open(Deadline deadline) {
     return std::unique_ptr<StoreSession>(std::make_unique<Session>(database_));
 }
 
+Result<std::vector<protocol::IdleTransaction>> PlainStore::idle_transactions(Deadline deadline) const {
+    if (!dialect().shows_activity()) return std::vector<protocol::IdleTransaction>();
+    return driver::find_idle_transactions(dialect().family(), database_->table,
+                                          std::bind_front(&Database::query_activity, database_), deadline);
+}
+
 std::optional<SqlStatement> PlainStore::finish_statement(const FinishRequest& request) const {
     const Dialect known = dialect();
     return driver::finish_update(request, known.quoted(database_->table), known.millis());

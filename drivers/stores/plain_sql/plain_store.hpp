@@ -8,7 +8,7 @@
 
 namespace nebis::plain_sql {
 
-class PlainStore final : public Store, public AdminStore {
+class PlainStore final : public Store, public AdminStore, public protocol::LockHolders {
 public:
     explicit PlainStore(std::shared_ptr<Database> database) : database_(std::move(database)) {}
 
@@ -19,6 +19,7 @@ public:
     Result<void> create_schema(Deadline deadline) override;
     Result<std::unique_ptr<StoreSession>> open(Deadline deadline) override;
     Result<std::unique_ptr<AdminSession>> open_admin(Deadline deadline) override;
+    Result<std::vector<protocol::IdleTransaction>> idle_transactions(Deadline deadline) const override;
     std::optional<ResponseLimit> response_limit() const override { return dialect().response_limit(); }
     std::optional<SqlStatement> finish_statement(const FinishRequest& request) const override;
     std::string_view hold_mark() const noexcept override { return dialect().hold_mark(); }

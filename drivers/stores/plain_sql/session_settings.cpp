@@ -61,6 +61,7 @@ Statements open_mysql(const Dialect& dialect, const std::string& locks) {
 /// Without the planner settings, a plan that was made for a small table would scan it on each request.
 Statements open_postgres(Purpose purpose, Deadline deadline, Parameters& parameters) {
     const bool maintenance = purpose == Purpose::maintenance;
+    if (!maintenance) deadline = base::ServerWait::for_server(deadline);
     const SessionSetting settings[] = {
         {"synchronous_commit",
          "CASE current_setting('synchronous_commit') WHEN 'remote_apply' THEN 'remote_apply' ELSE 'on' END"},

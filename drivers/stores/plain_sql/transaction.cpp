@@ -15,15 +15,31 @@ constexpr std::size_t packet_overhead = 64;
 constexpr int opening_tries = 5;
 
 void check_deadline(Deadline deadline) {
-    if (std::chrono::steady_clock::now() >= deadline)
+    if (std::chrono::steady_clock::now() >= base::ServerWait::extended(deadline))
         fail(Error(ErrorKind::unavailable, "the database did not reply before the caller's deadline")
                  .with_code("sql-slow"));
 }
 
-std::unique_ptr<Connection> borrow_from(const Database& database, Purpose purpose, Deadline deadline) {
+driver::SessionWatch::Use use_of(Purpose purpose) {
+    return purpose == Purpose::maintenance ? driver::SessionWatch::Use::other : driver::SessionWatch::Use::requests;
+}
+
+class StoppedConnection final : public driver::SessionWatch::Unanswered {
+public:
+    explicit StoppedConnection(std::unique_ptr<Connection>&& connection) : connection_(std::move(connection)) {}
+
+    bool has_reply() noexcept override { return !connection_->resume(std::nullopt).running; }
+    void has_ended() noexcept override { connection_->discard(); }
+
+private:
+    std::unique_ptr<Connection> connection_;
+};
+
+std::unique_ptr<Connection> borrow_from(Database& database, Purpose purpose, Deadline deadline) {
     if (!table_names.allows(database.table)) fail(table_names.error());
     check_deadline(deadline);
-    return database.source->borrow(purpose, deadline).value();
+    if (auto admitted = database.watch().admit(use_of(purpose), deadline); !admitted) fail(std::move(admitted).error());
+    return database.source->borrow(purpose, base::ServerWait::extended(deadline)).value();
 }
 
 void find_key_index(Dialect& dialect, const std::string& table, Connection& connection, Deadline deadline) {
@@ -59,10 +75,11 @@ Transaction::Transaction(Database& database, Purpose purpose, Deadline deadline)
       parameters_(dialect_) {}
 
 Transaction::~Transaction() {
+    if (!connection_) return;
     if (state_ == State::open && !tidy(closing_statements(dialect_, "ROLLBACK", lock_names_))) state_ = State::broken;
     // With auto-commit off, the read has begun a transaction.
     if (state_ == State::peeked && !tidy({"ROLLBACK AND NO CHAIN NO RELEASE"})) state_ = State::broken;
-    if (state_ == State::broken) connection_->discard();
+    if (state_ == State::broken && connection_) connection_->discard();
 }
 
 bool Transaction::tidy(Statements statements) {
@@ -190,8 +207,28 @@ void Transaction::check_sizes(std::span<const SqlStatement> statements) const {
 }
 
 Replies Transaction::run(std::span<const SqlStatement> statements, bool ends, Deadline deadline) {
-    return dialect_.mysql_family() ? connection_->run_in_transaction(statements, ends, deadline)
-                                   : connection_->run(statements, deadline);
+    using End = driver::SessionWatch::End;
+    if (!connection_) return {{}, Failure{"08003", 0, "an earlier statement is unanswered", false}};
+    const auto start = [&](Deadline until) {
+        return dialect_.mysql_family() ? connection_->run_in_transaction(statements, ends, until)
+                                       : connection_->run(statements, until);
+    };
+    if (!connection_->can_resume()) return start(deadline);
+    if (!dialect_.shows_activity()) {
+        Replies result = start(deadline);
+        return result.running ? connection_->resume(std::nullopt) : result;
+    }
+    Replies result;
+    const Deadline sent = std::chrono::steady_clock::now();
+    const End end = database_.watch().await(sent, deadline, [&](Deadline until) {
+        result = result.running ? connection_->resume(until) : start(until);
+        return !result.running;
+    });
+    if (end == End::answered) return result;
+    result = connection_->resume(std::nullopt);
+    if (result.running && end == End::unanswered)
+        database_.watch().keep(use_of(purpose_), sent, std::make_unique<StoppedConnection>(std::move(connection_)));
+    return result;
 }
 
 Reply Transaction::send(bool then_commit) {

@@ -73,7 +73,7 @@ private:
     Database& database_;
     const Purpose purpose_;
     const Deadline deadline_;
-    const std::unique_ptr<Connection> connection_;
+    std::unique_ptr<Connection> connection_;  ///< null once the watch has taken it over
     const Dialect dialect_;
     Parameters parameters_;
     Statements queue_;

@@ -81,7 +81,7 @@ private:
     }
 
     Result<void> connect(Deadline deadline) {
-        const auto open = [&] { return Connection::open(options_, deadline); };
+        const auto open = [&] { return Connection::open(options_, deadline, connection_->watched()); };
         if (connection_->usable()) {
             if (!connection_->in_transaction()) driver::follow_user(connection_, open);
             return {};

@@ -58,7 +58,7 @@ Error before_commit(Error error, Connection* connection) {
 
 Result<std::vector<Rows>> Session::run(std::initializer_list<Step> steps, Deadline deadline) {
     const auto open = [&]() -> Result<std::unique_ptr<Connection>> {
-        auto opened = Connection::open(options_, deadline);
+        auto opened = Connection::open(options_, deadline, watched_);
         if (!opened) return opened;
         if (auto ready = (*opened)->prepare(table_, deadline, use_); !ready) return std::move(ready).error();
         return opened;

@@ -20,6 +20,7 @@ public:
           options_(std::move(options)),
           table_(std::move(table)),
           use_(use),
+          watched_(connection->watched()),
           connection_(std::move(connection)),
           barrier_(std::move(barrier)) {}
 
@@ -68,6 +69,7 @@ private:
     Options options_;
     std::string table_;
     Use use_;
+    driver::Watched watched_;
     std::unique_ptr<Connection> connection_;
     std::shared_ptr<StandbyBarrier> barrier_;
 };

@@ -47,7 +47,7 @@ Result<void> PostgresStore::create_tables(Connection& connection, Deadline deadl
 }
 
 Result<std::unique_ptr<StoreSession>> PostgresStore::open(Deadline deadline) {
-    auto connection = ready(deadline);
+    auto connection = ready(deadline, driver::SessionWatch::Use::requests);
     if (!connection) return std::move(connection).error();
     const Use use = session_use(options_.archive.enabled);
     if (auto prepared = (*connection)->prepare(table_, deadline, use); !prepared) return std::move(prepared).error();

@@ -14,41 +14,90 @@ namespace {
 using protocol::LeaseSchedule;
 using std::chrono::milliseconds;
 
-/// A renewal fails and is retried if it has no reply within a third of its lease, clamped to these bounds. It is
-/// harmless if the store applies it later.
-constexpr std::int64_t longest_reply_wait = 1'000;
-constexpr std::int64_t shortest_reply_wait = 50;
+/// A renewal fails and is retried if the store shows no sign of life within a third of its lease, clamped to these
+/// bounds. It is harmless if the store applies it later.
+constexpr milliseconds longest_reply_wait{1'000}, shortest_reply_wait{50};
 /// The pause after an error. It keeps retries from flooding a failing store.
 constexpr auto retry_step = milliseconds(100);
 
+milliseconds reply_wait_for(milliseconds lease) {
+    return std::clamp(lease / 3, shortest_reply_wait, longest_reply_wait);
+}
+
+/// While the store is alive, a renewal waits as long as it can save its lease. An expired lease is still worth
+/// renewing. Some drivers cannot tell a slow server from a dead one, so the wait also grows with the time of a write.
+StoreDeadline renewal_deadline(const ExecutionState& execution, const StoreClient& store, milliseconds lease,
+                               Deadline now) {
+    Deadline::duration wait = reply_wait_for(lease);
+    if (wait == longest_reply_wait)
+        wait = std::clamp<Deadline::duration>(2 * store.pace().last_write(), wait, lease / 2);
+    const Deadline::duration left = execution.lease_left(now);
+    return {now + wait, now, now + (left > wait && left < lease ? left : lease), wait};
+}
+
 }  // namespace
 
-/// One batch of renewals. Shared with the workers, which may reply after the round has timed out.
-struct LeaseRenewer::Round final : JobSink, std::enable_shared_from_this<LeaseRenewer::Round> {
+/// One batch of renewals. Shared with the workers, which may reply after a renewal has timed out.
+struct LeaseRenewer::Round final : JobSink {
     struct Row {
         Slot slot = 0;
         std::shared_ptr<ExecutionState> execution;
         StoreClient* store = nullptr;
         GateClient* gate = nullptr;
         std::int64_t asked = 0;
-        std::optional<Result<RenewOutcome>> outcome;
+        std::shared_ptr<StoreJob> job = {};
+        std::optional<Result<RenewOutcome>> outcome = {};
     };
+    Clock::time_point started;
     std::mutex mutex;
     std::condition_variable done;
-    std::vector<Row> rows;
-    std::vector<std::shared_ptr<Job>> jobs;  // same order
-    std::size_t open = 0;
+    std::vector<Row> rows;  ///< those whose outcome has not been applied
+    std::size_t open = 0;   ///< rows without an outcome
 
     void job_done(const std::shared_ptr<Job>& job, std::optional<Error> lost) noexcept override {
         const std::lock_guard lock(mutex);
-        const auto at = std::find(jobs.begin(), jobs.end(), job);
-        if (at == jobs.end()) return;
-        Row& row = rows[static_cast<std::size_t>(at - jobs.begin())];
+        const auto row = std::ranges::find(rows, job.get(), [](const Row& one) -> Job* { return one.job.get(); });
+        if (row == rows.end()) return;
         if (lost)
-            row.outcome.emplace(*std::move(lost));
+            row->outcome.emplace(*std::move(lost));
         else
-            row.outcome.emplace(std::move(std::get<Result<RenewOutcome>>(static_cast<StoreJob&>(*job).out)));
+            row->outcome.emplace(std::move(std::get<Result<RenewOutcome>>(row->job->out)));
         if (--open == 0) done.notify_all();
+    }
+
+    /// Only the ticking thread adds and removes rows, so it reads their constant members without the mutex.
+    void send() {
+        for (const Row& row : rows) {
+            try {
+                row.store->submit(row.job);
+                // The lock of a lost lease is not renewed. Duplicates must reach the store, which decides who
+                // continues.
+                if (!row.gate || row.execution->lost()) continue;
+                const LockRenewRequest request{row.execution->name_in_gate(), row.execution->owner, row.asked,
+                                               row.execution->key};
+                const Deadline deadline = started + reply_wait_for(milliseconds(row.asked));
+                if (row.gate->direct())
+                    (void)row.gate->renew(request, deadline);
+                else
+                    row.gate->submit(std::make_shared<GateJob>(request, deadline, row.execution));
+            } catch (const std::exception&) {  // counts as a renewal without a reply
+            }
+        }
+    }
+
+    /// Removes a row that has its outcome or has timed out. It looks only at those before `end`, which it moves down.
+    std::optional<Row> take_ended(std::size_t& end, Clock::time_point now) {
+        const std::lock_guard lock(mutex);
+        while (end > 0) {
+            Row& row = rows[--end];
+            if (!row.outcome && now < row.job->deadline() + retry_step) continue;
+            std::swap(row, rows.back());
+            std::optional<Row> ended = std::move(rows.back());
+            rows.pop_back();
+            if (!ended->outcome) --open;
+            return ended;
+        }
+        return std::nullopt;
     }
 };
 
@@ -118,7 +167,7 @@ bool LeaseRenewer::collect(Round& round, std::int64_t now) {
     try {
         schedule_.collect_due(now, due);
         rows.reserve(due.size());
-        round.jobs.reserve(due.size());
+        open_rounds_.reserve(open_rounds_.size() + 1);
     } catch (const std::bad_alloc&) {
         for (const LeaseSchedule::Due& one : due) schedule_.failed(one.slot);
         return false;
@@ -126,110 +175,108 @@ bool LeaseRenewer::collect(Round& round, std::int64_t now) {
     for (const LeaseSchedule::Due& one : due) {
         Lease& lease = leases_[one.slot];
         lease.in_flight = true;
-        rows.push_back({one.slot, lease.execution, lease.store, lease.gate, one.lease, std::nullopt});
+        rows.push_back({one.slot, lease.execution, lease.store, lease.gate, one.lease});
     }
     round.rows.swap(rows);
     return true;
 }
 
+/// Returns false if memory ran out. The leases then stay due.
+bool LeaseRenewer::create_jobs(const std::shared_ptr<Round>& round) {
+    try {
+        for (Round::Row& row : round->rows) {
+            const ExecutionState& execution = *row.execution;
+            RenewRequest request;
+            request.trace_id = execution.trace_id;
+            request.version = execution.version.load(std::memory_order_acquire);
+            request.owner = execution.owner;
+            request.lease_millis = row.asked;
+            const auto deadline = renewal_deadline(execution, *row.store, milliseconds(row.asked), round->started);
+            row.job = std::make_shared<StoreJob>(request, deadline, row.execution);
+            row.job->sink = round;
+        }
+    } catch (const std::bad_alloc&) {
+        const std::lock_guard lock(mutex_);
+        for (Round::Row& row : round->rows) {
+            end_renewal(row.slot);
+            row.job = nullptr;
+        }
+        return false;
+    }
+    round->open = round->rows.size();
+    return true;
+}
+
+/// Applies the renewals that have ended. Returns true if one of them has failed.
+bool LeaseRenewer::apply_replies(Round& round) {
+    const Clock::time_point now = Clock::now();
+    bool any_failed = false;
+    std::size_t end = round.rows.size();
+    while (const auto row = round.take_ended(end, now)) {
+        const bool answered = row->outcome && row->outcome->has_value();
+        const auto kind = answered ? (*row->outcome)->kind : RenewOutcome::Kind::locked;
+        {
+            const std::lock_guard lock(mutex_);
+            if (leases_[row->slot].removed) {
+                end_renewal(row->slot);
+                continue;
+            }
+            leases_[row->slot].in_flight = false;
+            if (!answered) {
+                schedule_.failed(row->slot);
+                metrics_.renewals[telemetry::Renewal::failed].add();
+                any_failed = true;
+                continue;
+            }
+            if (kind == RenewOutcome::Kind::lost) {
+                schedule_.lost(row->slot);
+                count_lost(row->slot);
+            } else {
+                // Only the owner's own transaction locks the row, so a locked row counts as renewed.
+                metrics_.lease_margin.observe(row->execution->lease_left(now));
+                const std::int64_t lease_end = schedule_.renewed(row->slot, millis_of(round.started), row->asked);
+                row->execution->prolong(Clock::time_point(milliseconds(lease_end)));
+            }
+        }
+        if (kind == RenewOutcome::Kind::lost)
+            row->execution->lose();
+        else
+            metrics_
+                .renewals[kind == RenewOutcome::Kind::renewed ? telemetry::Renewal::renewed
+                                                              : telemetry::Renewal::locked]
+                .add();
+    }
+    return any_failed;
+}
+
 LeaseRenewer::Clock::time_point LeaseRenewer::tick() {
     const std::lock_guard tick_lock(ticking_);
     if (const std::lock_guard lock(mutex_); stopping_) return Clock::time_point::max();
-    const Clock::time_point started = Clock::now();
-    const std::int64_t now = millis_of(started);
-    auto round = std::make_shared<Round>();
-    if (!collect(*round, now)) return started + retry_step;
+    const auto round = std::make_shared<Round>();
+    const Clock::time_point started = round->started = Clock::now();
+    if (!collect(*round, millis_of(started)) || !create_jobs(round)) return started + retry_step;
+    milliseconds reply_wait = longest_reply_wait;
     if (!round->rows.empty()) {
-        std::int64_t wait_millis = longest_reply_wait;
-        for (const Round::Row& row : round->rows) wait_millis = std::min(wait_millis, row.asked / 3);
-        const auto reply_wait = milliseconds(std::max(wait_millis, shortest_reply_wait));
-        try {
-            for (const Round::Row& row : round->rows) {
-                const ExecutionState& execution = *row.execution;
-                RenewRequest request;
-                request.trace_id = execution.trace_id;
-                request.version = execution.version.load(std::memory_order_acquire);
-                request.owner = execution.owner;
-                request.lease_millis = row.asked;
-                auto job = std::make_shared<StoreJob>(request, started + reply_wait, row.execution);
-                job->sink = round;
-                round->jobs.push_back(std::move(job));
-            }
-        } catch (const std::bad_alloc&) {
-            const std::lock_guard lock(mutex_);
-            for (const Round::Row& row : round->rows) end_renewal(row.slot);
-            round->jobs.clear();
-            return started + retry_step;
-        }
-        round->open = round->jobs.size();
-        for (std::size_t i = 0; i < round->jobs.size(); ++i) {
-            const Round::Row& row = round->rows[i];
-            try {
-                row.store->submit(std::static_pointer_cast<StoreJob>(round->jobs[i]));
-                // The lock of a lost lease is not renewed. Duplicates must reach the store, which decides who
-                // continues.
-                if (!row.gate || row.execution->lost()) continue;
-                const LockRenewRequest request{row.execution->name_in_gate(), row.execution->owner, row.asked,
-                                               row.execution->key};
-                if (row.gate->direct())
-                    (void)row.gate->renew(request, started + reply_wait);
-                else
-                    row.gate->submit(std::make_shared<GateJob>(request, started + reply_wait, row.execution));
-            } catch (const std::exception&) {  // counts as a renewal without a reply
-            }
-        }
-        std::vector<Round::Row> rows;
-        {
-            std::unique_lock lock(round->mutex);
-            round->done.wait_until(lock, started + reply_wait + retry_step, [&] { return round->open == 0; });
-            rows.swap(round->rows);
-            round->jobs.clear();  // later replies are ignored
-        }
-        const Clock::time_point replied_at = Clock::now();
-        bool any_failed = false;
-        for (const Round::Row& row : rows) {
-            const bool answered = row.outcome && row.outcome->has_value();
-            const auto kind = answered ? (*row.outcome)->kind : RenewOutcome::Kind::locked;
-            {
-                const std::lock_guard lock(mutex_);
-                if (leases_[row.slot].removed) {
-                    end_renewal(row.slot);
-                    continue;
-                }
-                leases_[row.slot].in_flight = false;
-                if (!answered) {
-                    schedule_.failed(row.slot);
-                    metrics_.renewals[telemetry::Renewal::failed].add();
-                    any_failed = true;
-                    continue;
-                }
-                if (kind == RenewOutcome::Kind::lost) {
-                    schedule_.lost(row.slot);
-                    count_lost(row.slot);
-                } else {
-                    // Only the owner's own transaction locks the row, so a locked row counts as renewed.
-                    metrics_.lease_margin.observe(row.execution->lease_left(replied_at));
-                    const std::int64_t end = schedule_.renewed(row.slot, now, row.asked);
-                    row.execution->prolong(Clock::time_point(milliseconds(end)));
-                }
-            }
-            if (kind == RenewOutcome::Kind::lost)
-                row.execution->lose();
-            else
-                metrics_
-                    .renewals[kind == RenewOutcome::Kind::renewed ? telemetry::Renewal::renewed
-                                                                  : telemetry::Renewal::locked]
-                    .add();
-        }
-        expire_leases(millis_of(Clock::now()));
-        // The pause counts from the start of the round, so a renewal that timed out is retried at once.
-        if (any_failed) return std::max(Clock::now(), started + std::min(retry_step, reply_wait));
-    } else {
-        expire_leases(now);
+        for (const Round::Row& row : round->rows)
+            reply_wait = std::min(reply_wait, reply_wait_for(milliseconds(row.asked)));
+        // The replies to earlier rounds must not wait.
+        const Clock::time_point until = started + retry_step + (open_rounds_.empty() ? reply_wait : milliseconds(0));
+        open_rounds_.push_back(round);
+        round->send();
+        std::unique_lock lock(round->mutex);
+        round->done.wait_until(lock, until, [&] { return round->open == 0; });
     }
+    bool any_failed = false;
+    for (const auto& open : open_rounds_) any_failed = apply_replies(*open) || any_failed;
+    std::erase_if(open_rounds_, [](const auto& open) { return open->rows.empty(); });
+    const Clock::time_point now = Clock::now();
+    expire_leases(millis_of(now));
+    // The pause counts from the start of the round, so a renewal that timed out is retried at once.
+    if (any_failed) return std::max(now, started + std::min(retry_step, reply_wait));
     const std::lock_guard lock(mutex_);
     const std::int64_t next = schedule_.next();
-    return next == LeaseSchedule::none ? Clock::time_point::max() : Clock::time_point(milliseconds(next));
+    const auto due = next == LeaseSchedule::none ? Clock::time_point::max() : Clock::time_point(milliseconds(next));
+    return open_rounds_.empty() ? due : std::min(due, now + shortest_reply_wait);
 }
 
 void LeaseRenewer::loop() {
@@ -259,6 +306,11 @@ void LeaseRenewer::stop() {
     base::stop_thread(thread_, mutex_, changed_, stopping_);
     // An attempt that outlasted the drain may be owned only by its lease, and it owns this renewer. Break that cycle.
     const std::lock_guard tick_lock(ticking_);
+    for (const auto& round : std::exchange(open_rounds_, {})) {
+        std::vector<Round::Row> rows;  // destroyed after the unlock
+        const std::lock_guard lock(round->mutex);
+        rows.swap(round->rows);
+    }
     for (std::size_t slot = 0;; ++slot) {
         std::shared_ptr<ExecutionState> left;  // destroyed after the unlock
         const std::lock_guard lock(mutex_);

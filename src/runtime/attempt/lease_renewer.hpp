@@ -36,7 +36,8 @@ public:
     /// Waits for the renewals that are being sent, which may include one for a removed lease.
     void await_round() { const std::lock_guard lock(ticking_); }
 
-    /// Renews the leases that are due and waits a bounded time for the replies. Returns when the next call is due.
+    /// Renews the leases that are due and waits a bounded time for the replies. A later call applies those of a slow
+    /// store. Returns when the next call is due.
     Clock::time_point tick();
     /// Makes a background thread call `tick`. The thread starts with the first lease.
     void run_in_background() { background_ = true; }
@@ -54,6 +55,8 @@ private:
     struct Round;
     void loop();
     bool collect(Round& round, std::int64_t now);
+    bool create_jobs(const std::shared_ptr<Round>& round);
+    bool apply_replies(Round& round);
     void end_renewal(Slot slot);
     void count_lost(Slot slot);
     void expire_leases(std::int64_t now);
@@ -67,7 +70,8 @@ private:
     std::int64_t added_due_ = protocol::LeaseSchedule::none;  // earliest renewal of the leases added during this tick
     bool background_ = false;
     bool stopping_ = false;
-    std::mutex ticking_;  // one round at a time
+    std::mutex ticking_;                               // one tick at a time
+    std::vector<std::shared_ptr<Round>> open_rounds_;  // guarded by `ticking_`
     std::thread thread_;
 };
 

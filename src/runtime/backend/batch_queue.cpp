@@ -23,6 +23,7 @@ constexpr auto stop_wait = std::chrono::seconds(5);
 
 /// A worker waits for more jobs at most this fraction of the time that the last batch took.
 constexpr int patience_divisor = 16;
+constexpr auto max_patience = std::chrono::milliseconds(2);
 
 /// With this many callbacks, a second thread is woken to help.
 constexpr std::size_t worth_sharing = 16;
@@ -202,7 +203,7 @@ struct BatchQueue::State {
     /// has passed. The short wait is cheaper than an additional batch.
     void wait_for_more_jobs(std::unique_lock<std::mutex>& lock, std::size_t expected, steady_clock::duration patience) {
         if (depth >= options.batch_max) return;
-        const Deadline end = steady_clock::now() + patience;
+        const Deadline end = steady_clock::now() + std::min<steady_clock::duration>(patience, max_patience);
         do {
             lock.unlock();
             std::this_thread::yield();
@@ -346,11 +347,26 @@ struct BatchQueue::State {
         }
     }
 
+    /// Removes the oldest jobs of a group if their callers have given up. A stall may keep every worker for hours.
+    void drop_abandoned(unsigned kind) {
+        for (auto& group = waiting[options.group[kind]];;) {
+            JobPtr job;  // destroyed after the mutex is released
+            const auto lock = base::lock_with_spin(mutex);
+            if (group.empty() || group.front()->open()) return;
+            job.swap(group.front());
+            group.pop_front();
+            --depth;
+        }
+    }
+
     /// Times a job out. A worker that is running it continues.
     void give_up(const JobPtr& job) {
         auto lost = job->abandon();
         if (!lost) return;
-        if (job->lost()) runner->overdue(job->deadline());
+        if (job->lost())
+            runner->overdue(job->deadline());
+        else
+            drop_abandoned(job->kind());
         if (job->sink) job->sink->job_done(job, std::move(lost));  // the sink stays set: the worker reads it
     }
 
@@ -391,11 +407,11 @@ void BatchQueue::stop() {
     state_->drop_waiting();
 }
 
-std::optional<Error> BatchQueue::run(const JobPtr& job) {
+std::optional<Error> BatchQueue::run(const JobPtr& job, bool needs_worker) {
     State& state = *state_;
     std::unique_lock lock = base::lock_with_spin(state.mutex);
     const bool nested = delivering == &state;
-    const bool idle = state.idle_for(*job);
+    const bool idle = !needs_worker && state.idle_for(*job);
     if (state.stopping) return state.refusal();
     if (nested ||
         (idle && (state.inline_banned_until == Deadline{} || steady_clock::now() >= state.inline_banned_until))) {
@@ -456,7 +472,10 @@ bool BatchQueue::queue_after(const JobPtr& before, const JobPtr& job) {
 std::optional<Error> BatchQueue::await(Job& job) {
     auto lost = job.wait();
     if (!lost) job.wake_next();
-    if (job.lost()) state_->runner->overdue(job.deadline());
+    if (job.lost())
+        state_->runner->overdue(job.deadline());
+    else if (lost)
+        state_->drop_abandoned(job.kind());
     return lost;
 }
 

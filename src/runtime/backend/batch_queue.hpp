@@ -59,7 +59,8 @@ public:
     BatchQueue& operator=(const BatchQueue&) = delete;
 
     /// Blocks until the job has its result. Returns an error if the queue is full or stopped, or the deadline passes.
-    std::optional<Error> run(const std::shared_ptr<Job>& job);
+    /// With `needs_worker`, an idle queue does not run the job on this thread.
+    std::optional<Error> run(const std::shared_ptr<Job>& job, bool needs_worker = false);
 
     /// For a `Continuation`: queues `job` for the caller that is blocked on `before`. Returns false if the queue is
     /// full or `job` has the earlier deadline.

@@ -111,7 +111,7 @@ private:
         }
         void overdue(Deadline deadline) noexcept override {
             if (const auto client = client_.lock()) {
-                const Error cause = base::error_of(ErrorKind::unavailable, "the driver did not return by the deadline");
+                const Error cause = base::error_of(ErrorKind::unavailable, "no reply within the time budget");
                 client->count_failure(&cause, Clock::now(), deadline);
             }
         }

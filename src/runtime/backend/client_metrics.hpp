@@ -49,9 +49,16 @@ public:
     }
     void outage_began(const Error* cause) noexcept {
         telemetry::Event event{
-            .level = telemetry::Level::error, .message = "store or lock service is unavailable", .store = name_};
-        if (cause)
-            event.error_kind = to_string(cause->kind()), event.detail = cause->detail(), event.hint = cause->hint();
+            .level = telemetry::Level::error,
+            .message = "store or lock service is unavailable",
+            .store = name_,
+            .detail = "it has not answered in time",
+            .hint = "check that the server is running and can be reached; calls resume by themselves"};
+        if (cause) {
+            event.error_kind = to_string(cause->kind());
+            event.detail = cause->detail().empty() ? cause->message() : cause->detail();
+            if (!cause->hint().empty()) event.hint = cause->hint();
+        }
         telemetry_->log->write(event);
     }
     /// Logs an error of background work. `trace_id` is empty unless the error concerns one record.

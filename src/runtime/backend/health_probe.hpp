@@ -27,10 +27,6 @@ public:
     }
 
 private:
-    class IgnoreResult final : public JobSink {
-        void job_done(const std::shared_ptr<Job>&, std::optional<Error>) noexcept override {}
-    };
-
     std::mutex mutex_;
     std::weak_ptr<Job> last_;
 };

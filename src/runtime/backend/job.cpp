@@ -21,8 +21,8 @@ std::optional<Error> Job::wait() {
     for (;;) {
         const std::uint32_t seen = state_.load(std::memory_order_acquire);
         if (seen == std::uint32_t(State::done)) return std::nullopt;
-        if (std::chrono::steady_clock::now() < deadline_)
-            base::futex_wait(state_, seen, deadline_);
+        if (const Deadline until = deadline(); std::chrono::steady_clock::now() < until)
+            base::futex_wait(state_, seen, until);
         else if (auto lost = abandon())
             return lost;
         else if (!exchange_if(State::relayed, State::done))

@@ -3,6 +3,7 @@
 
 #include "nebis/error.hpp"
 #include "nebis/store.hpp"
+#include "runtime/backend/store_deadline.hpp"
 
 #include <array>
 #include <atomic>
@@ -26,6 +27,11 @@ protected:
     ~JobSink() = default;
 };
 
+/// For a job whose result is not needed, but which must time out.
+class IgnoreResult final : public JobSink {
+    void job_done(const std::shared_ptr<Job>&, std::optional<Error>) noexcept override {}
+};
+
 /// Queues the follow-up job for a blocked caller, which saves one wake-up.
 class Continuation {
 public:
@@ -46,7 +52,7 @@ public:
     /// With a relay: running → relaying → relayed → done.
     enum class State : std::uint32_t { queued, running, done, dropped, lost, relaying, relayed };
 
-    Job(unsigned kind, std::string_view key, Deadline deadline, std::shared_ptr<const void> owner)
+    Job(unsigned kind, std::string_view key, const StoreDeadline& deadline, std::shared_ptr<const void> owner)
         : kind_(kind), key_(key), deadline_(deadline), owner_(std::move(owner)) {}
     virtual ~Job() = default;
     Job(const Job&) = delete;
@@ -60,7 +66,9 @@ public:
 
     unsigned kind() const noexcept { return kind_; }
     std::string_view key() const noexcept { return key_; }
-    Deadline deadline() const noexcept { return deadline_; }
+    /// It may be later at the next call.
+    Deadline deadline() const noexcept { return signs ? deadline_.current(*signs) : deadline_.first; }
+    const StoreDeadline& limits() const noexcept { return deadline_; }
 
     bool take() noexcept { return exchange_if(State::queued, State::running); }
 
@@ -84,9 +92,10 @@ public:
     /// Wakes the callers in `next`. Called by this job's caller, or by the worker if the caller has given up.
     void wake_next() noexcept;
 
-    std::shared_ptr<JobSink> sink;  ///< null if a thread blocks in `wait` or the result is not needed
-    Continuation* relay = nullptr;  ///< only for a caller that blocks
-    bool changes = true;            ///< a write: without a reply it may have been applied
+    std::shared_ptr<JobSink> sink;       ///< null if a thread blocks in `wait` or the result is not needed
+    Continuation* relay = nullptr;       ///< only for a caller that blocks
+    bool changes = true;                 ///< a write: without a reply it may have been applied
+    const SignsOfLife* signs = nullptr;  ///< of its store; set before the job is queued
     // Used by the queue.
     bool blocks = false;  ///< the caller is in `wait`
     std::uint64_t order = 0;
@@ -101,7 +110,7 @@ private:
 
     const unsigned kind_;
     const std::string_view key_;
-    const Deadline deadline_;
+    const StoreDeadline deadline_;
     const std::shared_ptr<const void> owner_;
     std::shared_ptr<Job> before_;  ///< see `follow`
     std::atomic<std::uint32_t> state_{std::uint32_t(State::queued)};

@@ -64,6 +64,18 @@ struct Rows {
 
 constexpr unsigned urgent_group = 1;
 
+/// A worker waits for a slow server as long as it takes, so that it needs no other connection. A caller that runs its
+/// own batch waits only as long as it may itself.
+Deadline wait_limit(std::span<Job* const> batch) noexcept {
+    if (batch.front()->queued != Deadline{}) return Deadline::max();
+    return std::ranges::max(batch, {}, [](const Job* job) { return job->limits().limit; })->limits().limit;
+}
+
+/// A claim that has waited in the queue is valid for no longer after it is sent than any other.
+Deadline claim_deadline(const Job& job, Deadline sent) noexcept {
+    return std::clamp(sent + job.limits().step, job.limits().first, job.deadline());
+}
+
 }  // namespace
 
 void StoreJob::fail(const Error& error) {
@@ -106,6 +118,42 @@ StoreClient::StoreClient(std::shared_ptr<Store> store, std::string data_source, 
       response_limit_(
           driver_->response_limit().value_or(ResponseLimit{std::numeric_limits<std::size_t>::max(), {}}).bytes) {}
 
+// ---- waiting for a slow server
+
+StoreClient::Wait::~Wait() {
+    if (!write_sent_) return;
+    const auto now = Clock::now();
+    client_.pace_.write_took(now - *write_sent_);
+    client_.grace_->write_ended(*write_sent_, now);
+}
+
+void StoreClient::Wait::write(Deadline now) {
+    client_.grace_->write_sent(now);
+    write_sent_ = now;
+}
+
+void StoreClient::Wait::server_is_busy(Deadline sent, Deadline seen, const base::SlowCause& cause) {
+    client_.pace_.busy(sent, seen, cause, client_.reporter_);
+    client_.record_success();
+}
+
+std::shared_ptr<const void> StoreClient::Wait::leave_unanswered() {
+    if (!write_sent_) return nullptr;
+    const auto end = [grace = client_.grace_, sent = *write_sent_](RecoveryGrace*) {
+        grace->write_ended(sent, Clock::now());
+    };
+    client_.grace_->write_sent(*write_sent_);
+    return {client_.grace_.get(), end};
+}
+
+/// False if a new claim would reach the store only shortly before its request gives up.
+bool StoreClient::can_catch_up() const {
+    const Clock::duration each = pace_.usual_write();
+    if (!queue_ || each < std::chrono::milliseconds(10)) return true;
+    const auto rounds = static_cast<std::int64_t>(queue_->depth() / (traits_.max_sessions * traits_.batch_max));
+    return each * rounds < base::max_wait_for_slow_store * 2 / 3;
+}
+
 // ---- health
 
 StoreClient::NewKeys StoreClient::new_keys() const noexcept {
@@ -120,12 +168,13 @@ void StoreClient::begin_failed(const Error& error) noexcept {
     if (kind == ErrorKind::corrupt || kind == ErrorKind::rejected_input || error.code() == shard_moved ||
         (kind == ErrorKind::overloaded && !is_full(error)))
         return;
-    last_failure_.store(is_outage(error) ? NewKeys::unavailable : NewKeys::refused, std::memory_order_relaxed);
+    const bool is_away = is_outage(error) && !pace_.is_slow();
+    last_failure_.store(is_away ? NewKeys::unavailable : NewKeys::refused, std::memory_order_relaxed);
     failed_begins_.fetch_add(1, std::memory_order_relaxed);
 }
 
 /// Writes a record and removes it. An instance that is not ready gets no requests that could show a recovery.
-bool StoreClient::try_new_key(StoreSession& session, Deadline deadline) {
+bool StoreClient::try_new_key(StoreSession& session, Deadline deadline, Deadline limit) {
     BeginRequest request;
     request.trace_id = HealthProbe::key;
     request.operation = HealthProbe::key;
@@ -140,16 +189,16 @@ bool StoreClient::try_new_key(StoreSession& session, Deadline deadline) {
         return !is_outage(outcome.error());
     }
     if (outcome->kind != BeginOutcome::Kind::acquired) return true;
-    begin_worked();
+    if (Clock::now() <= limit) begin_worked();  // otherwise a request would have given up
     const auto purged = session.purge(HealthProbe::key, outcome->version, deadline);  // otherwise clean-up removes it
     return purged || !is_outage(purged.error());
 }
 
-void StoreClient::probe(Deadline deadline) {
+void StoreClient::probe(const StoreDeadline& deadline) {
     if (new_keys() != NewKeys::work) {
         // Capturing `this` is safe: the job gets a session only from this client's `run_batch`.
-        StoreJob::Other work = [this](StoreSession* session, const Error*, Deadline until) {
-            return session && try_new_key(*session, until);
+        StoreJob::Other work = [this, limit = deadline.limit](StoreSession* session, const Error*, Deadline until) {
+            return session && try_new_key(*session, until, limit);
         };
         return probe_.send(*this,
                            std::make_shared<StoreJob>(telemetry::StoreOp::other, std::move(work), deadline, nullptr));
@@ -157,8 +206,13 @@ void StoreClient::probe(Deadline deadline) {
     if (!direct()) probe_.send(*this, std::make_shared<StoreJob>(FindRequest{HealthProbe::key}, deadline, nullptr));
 }
 
-std::optional<Error> StoreClient::admit() {
-    const auto now = Clock::now();
+std::optional<Error> StoreClient::admit(const StoreJob& job, Clock::time_point now) {
+    if (job.kind() == StoreJob::begins && !can_catch_up()) {
+        reporter_.metrics().overloaded.add();
+        return Error(ErrorKind::overloaded,
+                     "store '" + data_source_ + "' is too slow for the requests that wait for it", {},
+                     "find out why its commits are slow, or reduce the request rate");
+    }
     if (breaker_.allow(now)) return std::nullopt;
     Error refusal(ErrorKind::unavailable, "store '" + data_source_ + "' is unavailable", {},
                   "calls resume when it responds again; see breaker.open-millis");
@@ -173,24 +227,29 @@ std::optional<Error> StoreClient::admit() {
 }
 
 void StoreClient::count_failure(const Error* cause, Clock::time_point now, Deadline deadline) {
-    grace_.failed();
-    if (cause && is_full(*cause)) return;
+    grace_->failed();
+    if ((cause && is_full(*cause)) || pace_.is_slow(now)) return;
     if (breaker_.failed(now, deadline)) reporter_.outage_began(cause);
 }
 
 void StoreClient::record_result(bool ok, bool wrote, const Error* cause, Deadline deadline) {
     if (!ok) {
         const auto now = Clock::now();
-        failure_recent_until_.store(std::min(now, deadline) + options_.breaker_open, std::memory_order_release);
+        if (!pace_.is_slow(now))
+            failure_recent_until_.store(std::min(now, deadline) + options_.breaker_open, std::memory_order_release);
         return count_failure(cause, now, deadline);
     }
+    if (wrote && grace_->troubled()) grace_->wrote(Clock::now());
+    record_success();
+}
+
+void StoreClient::record_success() {
     failure_recent_until_.store({}, std::memory_order_release);
-    if (wrote && grace_.troubled()) grace_.wrote(Clock::now());
     if (breaker_.succeeded()) reporter_.outage_ended();
 }
 
 bool StoreClient::in_grace(std::chrono::milliseconds lease, Clock::time_point now) const noexcept {
-    return grace_.spares(lease, now);
+    return grace_->spares(lease, now);
 }
 
 // ---- direct
@@ -205,7 +264,7 @@ Result<Outcome> StoreClient::directly(telemetry::StoreOp op, const Request& requ
     const bool bad = !out && is_outage(out.error());
     if (out) clock_.heard(out->now, now, now);
     reporter_.called(op, 1, {}, out ? nullptr : &out.error());
-    if (bad || grace_.troubled())
+    if (bad || grace_->troubled())
         record_result(!bad, op != telemetry::StoreOp::find, bad ? &out.error() : nullptr, deadline);
     if (!bad) sessions_.give_back(*std::move(session));
     return out;
@@ -232,20 +291,26 @@ Result<FindOutcome> StoreClient::find(const FindRequest& request, Deadline deadl
 // ---- through the queue
 
 std::optional<Error> StoreClient::run(const std::shared_ptr<StoreJob>& job) {
-    if (job->deadline() <= Clock::now()) return no_time_left();  // before it uses up the breaker's one trial
-    if (auto refused = admit()) return refused;
-    if (queue_) return queue_->run(job);
+    job->signs = &pace_.signs();
+    const auto now = Clock::now();
+    if (job->deadline() <= now) return no_time_left();  // before it uses up the breaker's one trial
+    if (auto refused = admit(*job, now)) return refused;
+    // A caller that stops waiting inside the driver leaves the reply unread, and costs a connection.
+    if (queue_) return queue_->run(job, pace_.was_slow_lately(now));
     run_unqueued(job.get());
     return std::nullopt;
 }
 
 bool StoreClient::queue_after(const std::shared_ptr<Job>& before, const std::shared_ptr<StoreJob>& job) {
-    return job->deadline() > Clock::now() && !admit() && queue_->queue_after(before, job);
+    job->signs = &pace_.signs();
+    const auto now = Clock::now();
+    return job->deadline() > now && !admit(*job, now) && queue_->queue_after(before, job);
 }
 
 void StoreClient::submit(const std::shared_ptr<StoreJob>& job) {
+    job->signs = &pace_.signs();
     // Renewals are infrequent and urgent, so they bypass an open breaker. A successful one closes it.
-    if (auto refused = job->kind() == StoreJob::renews ? std::nullopt : admit()) {
+    if (auto refused = job->kind() == StoreJob::renews ? std::nullopt : admit(*job, Clock::now())) {
         std::exchange(job->sink, nullptr)->job_done(job, std::move(refused));
         return;
     }
@@ -255,7 +320,11 @@ void StoreClient::submit(const std::shared_ptr<StoreJob>& job) {
 }
 
 bool StoreClient::try_run_now(const std::shared_ptr<StoreJob>& first, const std::shared_ptr<StoreJob>& second) {
-    return queue_ && breaker_.state() == CircuitBreaker::State::closed && queue_->try_run_now(first, second);
+    if (!queue_ || breaker_.state() != CircuitBreaker::State::closed || pace_.was_slow_lately(Clock::now()))
+        return false;
+    first->signs = &pace_.signs();
+    if (second) second->signs = &pace_.signs();
+    return queue_->try_run_now(first, second);
 }
 
 std::optional<Error> StoreClient::with_session(Deadline deadline, std::function<bool(StoreSession&, Deadline)> work,
@@ -286,9 +355,10 @@ void StoreClient::run_batch(std::span<Job* const> batch) noexcept {
 
 /// Sets `sent` just before the requests go to the driver.
 void StoreClient::send(std::span<Job* const> batch, bool& sent) {
-    const Deadline deadline = latest_deadline(batch);
-
+    Wait wait(*this, wait_limit(batch));
+    Deadline deadline;
     const auto in_time = [&](Clock::time_point now) {
+        deadline = latest_deadline(batch);
         if (now < deadline) return true;
         for (Job* job : batch) job->fail(no_time_left());
         return false;
@@ -330,18 +400,21 @@ void StoreClient::send(std::span<Job* const> batch, bool& sent) {
     std::size_t rows = 0;
     std::optional<Error> cause;
     const auto started = Clock::now();
-    grace_.waited(taken, started);
+    grace_->waited(taken, started);
     if (!in_time(started)) return sessions_.give_back(*std::move(session));
     reporter_.record_pool_wait(batch, started);
     auto called = [&](telemetry::StoreOp op, const auto& part) {
         const auto received = Clock::now();
-        grace_.waited(taken, received);
+        grace_->waited(taken, received);
         rows += part.in.size();
         std::size_t bad = 0;
         const Error* const error = part.outage(bad);
         if (error) cause = *error;
         failed += bad;
-        if (const StoreMillis store_now = part.store_time()) clock_.heard(store_now, started, received);
+        if (const StoreMillis store_now = part.store_time()) {
+            pace_.answered(received);
+            clock_.heard(store_now, started, received);
+        }
         reporter_.called(op, part.in.size(), received - started, error ? error : part.any_error());
     };
 
@@ -356,7 +429,10 @@ void StoreClient::send(std::span<Job* const> batch, bool& sent) {
     begins.gather(begin_jobs);
     for (std::size_t i = 0; i < begin_jobs.size(); ++i) {
         BeginRequest& begin = begins.in[i];
-        begin.not_after = clock_.at(begin_jobs[i]->deadline());
+        auto& job = static_cast<StoreJob&>(*begin_jobs[i]);
+        job.sent = started;
+        begin.not_after = clock_.at(claim_deadline(job, started));
+        if (job.latest_not_after != 0) begin.not_after = std::min(begin.not_after, job.latest_not_after);
         // The job may have been queued throughout an outage.
         if (in_grace(std::chrono::milliseconds(begin.lease_millis), started))
             begin.take_over_lease = begin.lapse = false;
@@ -364,6 +440,7 @@ void StoreClient::send(std::span<Job* const> batch, bool& sent) {
     finishes.gather(finish_jobs);
     renews.gather(renew_jobs);
     finds.gather(find_jobs);
+    if (!begin_jobs.empty() || !finish_jobs.empty() || !renew_jobs.empty()) wait.write(started);
     sent = true;
     if (!begins.in.empty() && !finishes.in.empty()) {
         store.write(finishes.in, finishes.out, begins.in, begins.out, deadline);
@@ -400,7 +477,7 @@ void StoreClient::send(std::span<Job* const> batch, bool& sent) {
         const auto requested = Clock::now();
         const bool done = std::get<StoreJob::Other>(other.in)(&store, nullptr, job->deadline());
         const auto received = Clock::now();
-        grace_.waited(taken, received);
+        grace_->waited(taken, received);
         other.answered = true;
         if (!done && !cause) cause = Error(ErrorKind::unavailable, "store '" + data_source_ + "' failed");
         reporter_.called(other.op, 1, received - requested, done ? nullptr : &*cause);

@@ -3,8 +3,10 @@
 
 #include "nebis/store.hpp"
 #include "runtime/backend/client_base.hpp"
+#include "runtime/backend/locked_records.hpp"
 #include "runtime/backend/recovery_grace.hpp"
 #include "runtime/backend/store_clock.hpp"
+#include "runtime/backend/store_pace.hpp"
 
 #include <functional>
 #include <memory>
@@ -21,23 +23,25 @@ public:
     /// error instead. Returns whether the store is healthy.
     using Other = std::function<bool(StoreSession*, const Error*, Deadline)>;
 
-    StoreJob(BeginRequest in, Deadline deadline, std::shared_ptr<const void> owner)
+    StoreJob(BeginRequest in, const StoreDeadline& deadline, std::shared_ptr<const void> owner)
         : Job(begins, in.trace_id, deadline, std::move(owner)), in(in) {}
-    StoreJob(FinishRequest in, Deadline deadline, std::shared_ptr<const void> owner)
+    StoreJob(FinishRequest in, const StoreDeadline& deadline, std::shared_ptr<const void> owner)
         : Job(finishes, in.trace_id, deadline, std::move(owner)), in(in) {}
-    StoreJob(RenewRequest in, Deadline deadline, std::shared_ptr<const void> owner)
+    StoreJob(RenewRequest in, const StoreDeadline& deadline, std::shared_ptr<const void> owner)
         : Job(renews, in.trace_id, deadline, std::move(owner)), in(in) {}
-    StoreJob(FindRequest in, Deadline deadline, std::shared_ptr<const void> owner)
+    StoreJob(FindRequest in, const StoreDeadline& deadline, std::shared_ptr<const void> owner)
         : Job(finds, in.trace_id, deadline, std::move(owner)), in(in) {
         changes = false;
     }
-    StoreJob(telemetry::StoreOp op, Other in, Deadline deadline, std::shared_ptr<const void> owner)
+    StoreJob(telemetry::StoreOp op, Other in, const StoreDeadline& deadline, std::shared_ptr<const void> owner)
         : Job(others, {}, deadline, std::move(owner)), op(op), in(std::move(in)) {}
 
     void fail(const Error& error) override;
     /// True until its result is set.
     bool unanswered() const noexcept { return !answered && (out.index() == 0 || out.valueless_by_exception()); }
 
+    StoreMillis latest_not_after = 0;                         ///< for a begin; 0: only the job's deadline limits it
+    Deadline sent{};                                          ///< for a begin: when it went to the driver
     bool answered = false;                                    ///< for `others`, which set no `out`
     const telemetry::StoreOp op = telemetry::StoreOp::other;  ///< the metric label of `others`
     std::variant<BeginRequest, FinishRequest, RenewRequest, FindRequest, Other> in;
@@ -55,10 +59,42 @@ public:
                                              const ClientOptions& options, base::TimerQueue& timers,
                                              ClientMetrics reporter);
     ~StoreClient() override { stop(); }
+    /// From now on, no statement waits beyond its deadline.
+    void stop_waiting() noexcept { stopping_ = true; }
+    void stop() {
+        stop_waiting();
+        ClientBase::stop();
+    }
+
+    /// While it exists, this thread's statements may wait for a slow server until `limit`.
+    class Wait final : public base::ServerWait {
+    public:
+        Wait(StoreClient& client, Deadline limit) noexcept : client_(client), limit_(limit) {}
+        ~Wait();
+        Wait(const Wait&) = delete;
+        Wait& operator=(const Wait&) = delete;
+
+        /// From now on, the store has an unanswered write.
+        void write(Deadline now);
+
+        Deadline limit() const noexcept override { return client_.stopping_ ? Deadline{} : limit_; }
+        void server_is_busy(Deadline sent, Deadline seen, const base::SlowCause& cause) override;
+        std::shared_ptr<const void> leave_unanswered() override;
+
+    private:
+        StoreClient& client_;
+        const Deadline limit_;
+        std::optional<Deadline> write_sent_;
+    };
 
     const std::shared_ptr<Store>& store() const noexcept { return driver_; }
     const std::string& data_source() const noexcept { return data_source_; }
     StoreClock& clock() noexcept { return clock_; }
+    const StorePace& pace() const noexcept { return pace_; }
+    /// See `LockedRecords::met`.
+    void met_locked_record(std::string_view trace_id, bool claims_inside) noexcept {
+        locked_records_.met(*this, trace_id, claims_inside);
+    }
     /// The most bytes that the server accepts for a stored response; the greatest value if it has no limit.
     std::size_t response_limit() const noexcept { return response_limit_; }
 
@@ -87,14 +123,16 @@ public:
     bool in_grace(std::chrono::milliseconds lease, Clock::time_point now = Clock::now()) const noexcept;
     /// When the grace period of the start-up ends.
     Clock::time_point end_of_start(std::chrono::milliseconds lease) const noexcept {
-        return grace_.end_of_start(lease);
+        return grace_->end_of_start(lease);
     }
     /// For a simulated crash, whose retry must not wait for a grace period.
-    void disable_grace() noexcept { grace_.disable(); }
+    void disable_grace() noexcept { grace_->disable(); }
     /// Reports a call on another connection to this store. If it hung, that may be the only sign of an outage.
-    void waited(Clock::time_point sent, Clock::time_point answered) noexcept { grace_.waited(sent, answered); }
+    void waited(Clock::time_point sent, Clock::time_point answered) noexcept { grace_->waited(sent, answered); }
+    /// See `RecoveryGrace::awaits_write`.
+    bool awaits_write(Clock::time_point sent_by) const noexcept { return grace_->awaits_write(sent_by); }
     /// True if a call has failed and no write has succeeded since.
-    bool troubled() const noexcept { return grace_.troubled(); }
+    bool troubled() const noexcept { return grace_->troubled(); }
 
     /// A store may answer reads but accept no new record: it is full or read-only, or privileges were revoked.
     enum class NewKeys : std::uint8_t { work, unavailable, refused };
@@ -106,7 +144,7 @@ public:
     }
 
     /// Starts a health probe and returns at once. Its result shows in `state` and `new_keys`.
-    void probe(Deadline deadline);
+    void probe(const StoreDeadline& deadline);
 
 private:
     StoreClient(std::shared_ptr<Store> store, std::string data_source, const ClientOptions& options,
@@ -114,8 +152,10 @@ private:
     template <class Outcome, class Request, class Call>
     Result<Outcome> directly(telemetry::StoreOp op, const Request& request, Deadline deadline, Clock::time_point now,
                              Call call);
-    bool try_new_key(StoreSession& session, Deadline deadline);
-    std::optional<Error> admit();
+    bool try_new_key(StoreSession& session, Deadline deadline, Deadline limit);
+    std::optional<Error> admit(const StoreJob& job, Clock::time_point now);
+    bool can_catch_up() const;
+    void record_success();
     void count_failure(const Error* cause, Clock::time_point now, Deadline deadline) override;
     void record_result(bool ok, bool wrote, const Error* cause, Deadline deadline);
     void run_batch(std::span<Job* const> batch) noexcept override;
@@ -126,7 +166,11 @@ private:
     std::atomic<std::size_t> failed_begins_{0};
     std::atomic<NewKeys> last_failure_{NewKeys::work};
     StoreClock clock_;
-    RecoveryGrace grace_{Clock::now()};
+    /// Shared with the driver while it has an unanswered write.
+    const std::shared_ptr<RecoveryGrace> grace_ = std::make_shared<RecoveryGrace>(Clock::now());
+    StorePace pace_;
+    LockedRecords locked_records_;
+    std::atomic<bool> stopping_{false};
     /// If the last call failed, the time until which that failure counts as recent. Otherwise the epoch.
     std::atomic<Deadline> failure_recent_until_{};
 };

@@ -124,7 +124,7 @@ Call::Next Call::to_store(const std::shared_ptr<StoreJob>& job) {
 
 Call::Next Call::from_store(StoreJob& job) {
     switch (job.kind()) {
-        case StoreJob::begins: return begun(std::move(std::get<Result<BeginOutcome>>(job.out)));
+        case StoreJob::begins: claim_sent_ = job.sent; return begun(std::move(std::get<Result<BeginOutcome>>(job.out)));
         case StoreJob::finishes: return finished(std::move(std::get<Result<FinishOutcome>>(job.out)));
         case StoreJob::renews: return reserved(std::move(std::get<Result<RenewOutcome>>(job.out)));
         case StoreJob::finds: return found(std::move(std::get<Result<FindOutcome>>(job.out)));
@@ -140,12 +140,24 @@ protocol::Event Call::lost_job(Error error) {
         case Action::Kind::enter: return entered(std::move(error));
         case Action::Kind::begin: {
             const bool unavailable = error.code() == store_away;
+            if (!unavailable && ctx_.store().pace().is_slow()) ctx_.store().begin_failed(error);
             return not_begun(std::move(error), unavailable);
         }
         case Action::Kind::find: return failed(Event::Kind::find_failed, std::move(error));
         case Action::Kind::reserve: return failed(Event::Kind::reserved, std::move(error));
         default: ctx_.metrics().finish_failures.add(); return failed(Event::Kind::finish_failed, std::move(error));
     }
+}
+
+/// Tells the machine what it needs to know about a slow store.
+void Call::note_slow_store(Event& event) const {
+    using Kind = Event::Kind;
+    if (event.kind == Kind::found || event.kind == Kind::find_failed) event.write_pending = claim_pending_;
+    if (event.kind == Kind::finish_failed) event.write_pending = ctx_.store().pace().is_slow(ctx_.now);
+    if (action_.kind != Action::Kind::finish || action_.what != Action::Finish::give_back) return;
+    const bool may_start = !machine_.answered() && (!ctx_.engine->drain.closed() || step_.is_step());
+    event.may_wait =
+        may_start && (event.kind == Kind::finished || event.write_pending) && ctx_.now < store_deadline().limit;
 }
 
 /// `on-store-failure: allow` applies only if the store is unavailable. A request never runs without a record because
@@ -182,11 +194,13 @@ BeginRequest Call::begin_request(const Action& action) {
 }
 
 Call::Next Call::begin(const Action& action) {
+    const StoreMillis reserved_until = resume_.reserved_until();
     const BeginRequest request = begin_request(action);
-    const Deadline deadline = to_deadline(action.until);
     base::failpoint("before-begin");
-    if (ctx_.store().direct()) return begun(ctx_.store().begin(request, deadline, ctx_.now));
-    return to_store(std::make_shared<StoreJob>(request, deadline, shared_from_this()));
+    if (ctx_.store().direct()) return begun(ctx_.store().begin(request, to_deadline(action.until), ctx_.now));
+    const auto job = std::make_shared<StoreJob>(request, store_deadline(), shared_from_this());
+    job->latest_not_after = reserved_until;
+    return to_store(job);
 }
 
 Call::Next Call::begun(Result<BeginOutcome> outcome) {
@@ -211,7 +225,7 @@ Call::Next Call::begun(Result<BeginOutcome> outcome) {
             record->request_hash != hash_.value() || correction_.tried())
             return begin(action_);
         if (auto error = hash_.reset()) return not_begun(*std::move(error), false);
-        return to_store(correction_.start(hash_.value(), to_deadline(action_.until), false));
+        return to_store(correction_.start(hash_.value(), store_deadline(), false));
     }
     if (retry_late_begin(*outcome) || hash_.try_other_noise(*outcome)) return begin(action_);
     if (outcome->kind == BeginOutcome::Kind::unknown && outcome->record &&
@@ -219,11 +233,12 @@ Call::Next Call::begun(Result<BeginOutcome> outcome) {
         return resume_request(*std::move(outcome));
     // With `claim: inside` a begin only finds out what became of an ambiguous commit.
     if (!ctx_.rules().claim_inside && correction_.applies_to(*outcome)) return correct();
-    if (outcome->kind == BeginOutcome::Kind::acquired) ctx_.store().begin_worked();
     const protocol::Millis recovery = recoverable_at(*outcome);
     Event event = make_event(Event::Kind::begun, !ctx_.store().direct());
     apply_begin(event, *outcome);
+    if (event.begin == BeginOutcome::Kind::acquired || event.ours) ctx_.store().begin_worked();
     event.recoverable_at = recovery;
+    event.sent = millis_of(claim_sent_);
     if (recovery != 0) flight_.abandon();  // the wait is longer than the joiners would allow their leader
     // This begin either checks an ambiguous commit (`claim: inside`) or repeats a begin whose reply was lost.
     const bool applied = event.ours && (!ctx_.rules().claim_inside || event.begin == BeginOutcome::Kind::finished);
@@ -243,10 +258,18 @@ protocol::Millis Call::recoverable_at(const BeginOutcome& outcome) const {
 }
 
 /// A begin may be reported late because the store's clock was changed, or because another server replied. The reply has
-/// corrected our estimate of that clock, so the begin is repeated once if the deadline allows.
+/// corrected our estimate of that clock, so the begin is repeated once if the deadline allows. A begin is also late if
+/// it had to wait for a connection to a slow store.
 bool Call::retry_late_begin(const BeginOutcome& outcome) {
-    if (outcome.kind != BeginOutcome::Kind::late || retried_late_begin_ || Clock::now() >= to_deadline(action_.until))
-        return false;
+    if (outcome.kind != BeginOutcome::Kind::late) return false;
+    const Deadline now = Clock::now();
+    if (now >= to_deadline(action_.until)) {
+        if (!ctx_.store().pace().was_slow_lately(now) || now >= store_deadline().limit) return false;
+        action_.until = millis_of(now + ctx_.settings().budget / 2);
+        budget_.refill(millis_of(now));
+        return waited_for_slow_store_ = true;
+    }
+    if (retried_late_begin_) return false;
     NEBIS_COVER("began again by the store's new time");
     return retried_late_begin_ = true;
 }
@@ -260,6 +283,8 @@ void Call::apply_begin(Event& event, BeginOutcome& outcome) {
     event.remaining = outcome.remaining_millis;
     event.ours = outcome.kind == Kind::in_progress && outcome.owner == ctx_.execution.owner;
     awaited_version_ = outcome.version;
+    if (outcome.kind == Kind::in_progress && outcome.version == 0)
+        ctx_.store().met_locked_record(ctx_.execution.trace_id, ctx_.rules().claim_inside);
     if (outcome.record) {
         event.row = view(outcome.record, outcome.now);
         event.ours = event.row.ours;
@@ -306,7 +331,7 @@ void Call::apply_begin(Event& event, BeginOutcome& outcome) {
     }
 }
 
-Call::Next Call::correct() { return to_store(correction_.start(hash_.value(), to_deadline(action_.until))); }
+Call::Next Call::correct() { return to_store(correction_.start(hash_.value(), store_deadline())); }
 
 Call::Next Call::corrected() {
     Result<bool> free = correction_.take_result();
@@ -338,9 +363,10 @@ protocol::Event Call::correction_failed(Error error) {
 
 Call::Next Call::find(const Action& action) {
     const FindRequest request{ctx_.execution.trace_id};
+    claim_pending_ = ctx_.store().awaits_write(claim_lost_);
     const Deadline deadline = to_deadline(action.until);
     if (ctx_.store().direct()) return found(ctx_.store().find(request, deadline, ctx_.now));
-    return to_store(std::make_shared<StoreJob>(request, deadline, shared_from_this()));
+    return to_store(std::make_shared<StoreJob>(request, store_deadline(), shared_from_this()));
 }
 
 protocol::Event Call::found(Result<FindOutcome> outcome) {
@@ -364,6 +390,7 @@ protocol::Event Call::found(Result<FindOutcome> outcome) {
         ambiguous_ = telemetry::Resolved::not_applied;  // unless it arrives late, which the next begin shows
     if (outcome->record) {
         if (event.row.ours) {
+            if (!machine_.answered()) ctx_.store().begin_worked();
             quota_.settle(outcome->record->attempts == 1);
             resume_.claimed(outcome->record->attempts);
             step_.claimed(outcome->record->attempts != 1);
@@ -449,7 +476,7 @@ Call::Next Call::finish(const Action& action) {
     if (!note) flight_.mark_ending();
     const Deadline deadline = to_deadline(action.until);
     if (ctx_.store().direct()) return finished(ctx_.store().finish(request, deadline, ctx_.now));
-    return to_store(std::make_shared<StoreJob>(request, deadline, shared_from_this()));
+    return to_store(std::make_shared<StoreJob>(request, store_deadline(), shared_from_this()));
 }
 
 protocol::Event Call::finished(Result<FinishOutcome> outcome) {
@@ -505,7 +532,7 @@ Call::Next Call::reserve(const Action& action) {
     request.ask = true;
     const Deadline deadline = to_deadline(action.until);
     if (ctx_.store().direct()) return reserved(ctx_.store().renew(request, deadline, ctx_.now));
-    return to_store(std::make_shared<StoreJob>(request, deadline, shared_from_this()));
+    return to_store(std::make_shared<StoreJob>(request, store_deadline(), shared_from_this()));
 }
 
 protocol::Event Call::reserved(Result<RenewOutcome> outcome) {

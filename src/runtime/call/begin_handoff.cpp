@@ -33,7 +33,7 @@ public:
 private:
     bool queue_after(const std::shared_ptr<Job>& entered) {
         call_.prepare(*next);
-        const Deadline deadline = to_deadline(next->until);
+        const StoreDeadline deadline = call_.store_deadline();
         const auto job = std::make_shared<StoreJob>(call_.begin_request(*next), deadline, call_.shared_from_this());
         begin = job;
         base::failpoint("before-begin");

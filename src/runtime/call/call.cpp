@@ -26,10 +26,15 @@ void interrupt_request_of(const StepCall* step) {
     if (step && step->parent && step->parent->steps) step->parent->steps->interrupt();
 }
 
+bool is_store_query(protocol::Action::Kind kind) {
+    using Kind = protocol::Action::Kind;
+    return kind == Kind::begin || kind == Kind::find || kind == Kind::note || kind == Kind::finish ||
+           kind == Kind::reserve;
+}
+
 bool is_backend_query(protocol::Action::Kind kind) {
     using Kind = protocol::Action::Kind;
-    return kind == Kind::enter || kind == Kind::begin || kind == Kind::find || kind == Kind::run_atomic ||
-           kind == Kind::note || kind == Kind::finish || kind == Kind::reserve;
+    return kind == Kind::enter || kind == Kind::run_atomic || is_store_query(kind);
 }
 
 bool is_backend_reply(protocol::Event::Kind kind) {
@@ -174,6 +179,7 @@ void Call::reserve_previous_keys() {
 
 void Call::on_keys_reserved(std::optional<Answer> refusal) {
     if (refusal) return end_with(*std::move(refusal));
+    if (ctx_.settings().waits_for_slow_store) ctx_.now = Clock::now();
     begin_work();
 }
 
@@ -247,6 +253,7 @@ Call::Next Call::step(Event& event) {
     }
     try {
         update_budget(event);
+        note_slow_store(event);
         if (caller_gone_.load(std::memory_order_acquire) && !abandon_sent_) {
             abandon_sent_ = true;
             if (!result_.handler_ran()) {
@@ -266,7 +273,26 @@ void Call::update_budget(Event& event) {
     const bool waited = event.kind == Event::Kind::timer && waits_for_change_.load(std::memory_order_relaxed);
     if (event.kind == Event::Kind::start || waited) budget_.start(event.now);
     budget_.resume(event.now);
+    if (event.now > action_.until && is_store_query(action_.kind)) {
+        const StoreDeadline deadline = store_deadline();
+        const SignsOfLife& signs = ctx_.store().pace().signs();
+        if (deadline.current(signs) > deadline.first) {
+            waited_for_slow_store_ = true;
+            budget_.refill(millis_of(signs.answered.load()));
+        }
+    }
     event.spent = budget_.spent(event.now);
+}
+
+/// The deadline of the action in progress. A finished handler's response is held back only for the budget, unless it
+/// must not be given before it is recorded, as with steps.
+StoreDeadline Call::store_deadline() const {
+    const Deadline until = to_deadline(action_.until);
+    const bool has_result = result_.handler_ran() || machine_.answered();
+    if (!has_result) return ctx_.while_alive(until, to_deadline(budget_.started()));
+    const bool holds_response_back =
+        !machine_.answered() && machine_.state_name() == "finishing" && !ctx_.execution.steps && !step_.is_step();
+    return holds_response_back ? until : ctx_.while_alive(until, action_started_);
 }
 
 protocol::Action Call::next_action(const Event& event) {
@@ -282,6 +308,7 @@ void Call::prepare(Action& action) {
     else if (action.kind != Action::Kind::wait && !machine_.answered())
         action.until = budget_.step(now, action.until, result_.handler_ran() && action.kind == Action::Kind::finish);
     action_ = action;
+    action_started_ = ctx_.now;
     if (is_backend_query(action.kind)) flight_.query_sent(ctx_.now);
 }
 
@@ -343,8 +370,10 @@ protocol::Event Call::failed(Event::Kind kind, Error error) {
     const bool write = kind == Event::Kind::begin_failed || kind == Event::Kind::finish_failed;
     // A lost note is not read back. Its transaction is rolled back instead.
     if (event.ambiguous && write && action_.kind != Action::Kind::note) ambiguous_ = telemetry::Resolved::unresolved;
-    answers_.set_error(std::move(error));
-    if (write || kind == Event::Kind::find_failed || kind == Event::Kind::reserved) answers_.note_store_failure();
+    if (event.ambiguous && kind == Event::Kind::begin_failed) claim_lost_ = ctx_.now;
+    const bool of_store = write || kind == Event::Kind::find_failed || kind == Event::Kind::reserved;
+    answers_.set_error(of_store ? ctx_.store().pace().explain(std::move(error)) : std::move(error));
+    if (of_store) answers_.note_store_failure();
     const bool own_finish = action_.kind == Action::Kind::finish && action_.what == Action::Finish::own;
     if (kind == Event::Kind::finish_failed && own_finish && !ambiguous_) flight_.cancel_ending();
     return event;

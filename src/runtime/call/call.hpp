@@ -102,6 +102,7 @@ private:
     Event make_event(Event::Kind kind, bool read_clock = true);
     Event failed(Event::Kind kind, Error error);
     void update_budget(Event& event);
+    StoreDeadline store_deadline() const;
     Next answer(const Action& action);
     void end_with(Answer answer);
     void deliver(Answer answer);
@@ -133,6 +134,7 @@ private:
     BeginRequest begin_request(const Action& action);
     Next begin(const Action& action);
     Next begun(Result<BeginOutcome> outcome);
+    void note_slow_store(Event& event) const;
     Event not_begun(Error error, bool store_unavailable);
     protocol::Millis recoverable_at(const BeginOutcome& outcome) const;
     bool retry_late_begin(const BeginOutcome& outcome);
@@ -155,7 +157,7 @@ private:
     Event task_dropped(Event::Kind ends_with);
     Event not_started(Event::Kind kind, const char* reason);
     Event refuse_start(Event::Kind kind, Error reason);
-    Next refuse_late_step(Event::Kind kind);
+    Next refuse_late_start(Event::Kind kind);
     void start_attempt(const Action& action);
     Next run_handler(const Action& action);
     Event call_handler();
@@ -191,7 +193,7 @@ private:
     // ---- mark_actions.cpp
     std::string_view store_mark() const noexcept;
     bool can_mark_writes() const noexcept;
-    Result<FinishOutcome> update_open_record(std::string_view mark, Deadline deadline);
+    Result<FinishOutcome> update_open_record(std::string_view mark, const StoreDeadline& deadline);
     const Response& keep_completed_response();
 
     // ---- step_actions.cpp
@@ -229,6 +231,7 @@ private:
     protocol::RequestMachine machine_;
     Budget budget_;
     Action action_;  ///< the action in progress
+    Deadline action_started_{};
 
     RequestHasher hash_{ctx_};
     Correction correction_{ctx_};
@@ -248,6 +251,10 @@ private:
     std::unique_ptr<const Response> completed_response_;
     std::uint64_t awaited_version_ = 0;             ///< of the other attempt that a duplicate waits for
     std::optional<telemetry::Resolved> ambiguous_;  ///< what is known so far about a write whose reply was lost
+    Deadline claim_sent_{};                         ///< when the last begin that got a reply left its queue
+    Deadline claim_lost_{};                         ///< when the last begin without a reply was given up
+    bool claim_pending_ = false;                    ///< the store had not ended that begin when the last find was sent
+    bool waited_for_slow_store_ = false;
     bool must_prepare_steps_ = false;
     bool retried_late_begin_ = false;
     bool left_before_answer_ = false;

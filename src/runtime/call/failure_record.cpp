@@ -34,7 +34,8 @@ void Call::keep_failure(Event& event) {
 Result<void> Call::store_failure(RecordStatus status, Deadline deadline) {
     using Kind = BeginOutcome::Kind;
     const auto job_for = [&](const auto& request) {
-        return std::make_shared<StoreJob>(request, deadline, shared_from_this());
+        return std::make_shared<StoreJob>(request, ctx_.while_alive(deadline, deadline - ctx_.settings().budget),
+                                          shared_from_this());
     };
     const auto taken = [] {
         return Error(ErrorKind::unavailable, "another attempt has claimed the key").with_code("fenced-off");

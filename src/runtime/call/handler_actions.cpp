@@ -73,8 +73,11 @@ protocol::Event Call::not_started(Event::Kind kind, const char* reason) {
     return event;
 }
 
-Call::Next Call::refuse_late_step(Event::Kind kind) {
+Call::Next Call::refuse_late_start(Event::Kind kind) {
     auto reason = step_.reason_not_to_start();
+    // Little of the drain time may be left, and a handler that is cut off would need an operator.
+    if (waited_for_slow_store_ && ctx_.engine->drain.closed() && !step_.is_step())
+        reason = Error(ErrorKind::unavailable, "the engine is shutting down");
     return reason ? Next(refuse_start(kind, *std::move(reason))) : std::nullopt;
 }
 
@@ -103,7 +106,7 @@ Call::Next Call::run_handler(const Action& action) {
     return dispatch(Event::Kind::handled, [this, later]() -> Next {
         if (!blocking() && came_too_late(ctx_.execution))
             return not_started(Event::Kind::handled, "the lease expired before the executor started the handler");
-        if (Next refused = refuse_late_step(Event::Kind::handled)) return refused;
+        if (Next refused = refuse_late_start(Event::Kind::handled)) return refused;
         return later ? call_async_handler() : Next(call_handler());
     });
 }
@@ -184,28 +187,28 @@ Call::Next Call::run_atomic(const Action& action) {
     start_attempt(action);
     if (must_prepare_steps_) return prepare_steps();
     if (HostRunner* const host = host_runner()) return run_hosted(*host);
-    return dispatch(Event::Kind::atomic_ended, [this, action]() -> Next {
-        if (Next refused = refuse_late_step(Event::Kind::atomic_ended)) return refused;
-        AtomicReport report = transact(action);
+    return dispatch(Event::Kind::atomic_ended, [this]() -> Next {
+        if (Next refused = refuse_late_start(Event::Kind::atomic_ended)) return refused;
+        AtomicReport report = transact(action_);
         if (report.error && report.error->code() == shard_moved && !result_.handler_ran())
             if (const Shard* const moved = ctx_.operation->shards.moved(ctx_.execution.trace_id, *ctx_.shard)) {
                 NEBIS_COVER("followed a key to the shard it moved to, with its transaction");
                 ctx_.shard = moved;
-                report = transact(action);
+                report = transact(action_);
             }
         if (report.begun && report.begun->kind == BeginOutcome::Kind::late) {
             ctx_.store().clock().heard(report.begun->now, runner_.started(), Clock::now());
-            if (retry_late_begin(*report.begun)) report = transact(action);
+            if (retry_late_begin(*report.begun)) report = transact(action_);
         }
         while (report.begun && report.begun->kind == BeginOutcome::Kind::other_scheme) {
             if (auto error = hash_.adopt_scheme(*report.begun)) {
                 report = {};
                 report.error = std::move(error);
             } else {
-                report = transact(action);
+                report = transact(action_);
             }
         }
-        if (report.begun && hash_.try_other_noise(*report.begun)) report = transact(action);
+        if (report.begun && hash_.try_other_noise(*report.begun)) report = transact(action_);
         if (report.begun && correction_.applies_to(*report.begun)) return correct();
         const bool held = report.held;
         Event event = atomic_ended(std::move(report));
@@ -230,6 +233,8 @@ AtomicReport Call::transact(const Action& action) {
             return result_.set_exception(failure, runner_.started()) == RecordStatus::unknown;
         };
     Execution execution(execution_state());
+    const bool waits = ctx_.settings().waits_for_slow_store;
+    const StoreClient::Wait wait(ctx_.store(), waits ? Clock::now() + ctx_.settings().lease_max : Deadline{});
     return guard_thread_exit([&] { return runner_.run_in_transaction(claim, execution, options_.end_turn); });
 }
 

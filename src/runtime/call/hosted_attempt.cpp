@@ -11,6 +11,7 @@
 #include "runtime/attempt/host_transaction.hpp"
 #include "runtime/call/call.hpp"
 #include "runtime/call/completion_state.hpp"
+#include "runtime/maintenance/record_actions.hpp"
 
 #include <algorithm>
 #include <thread>
@@ -130,7 +131,8 @@ public:
         request.outcome_ref = claim_.store->hold_mark();
         if (request.outcome_ref.empty() || claim_.store->traits().single_writer)
             return Error(ErrorKind::unsupported, "this store cannot keep an `atomic` record from being taken over");
-        const auto marked = ask<FinishOutcome>(request);
+        const auto marked =
+            finish_patiently(ctx_.store(), request, ctx_.while_alive(step_deadline(), Clock::now()), call_);
         if (!marked) return marked.error();
         if (!marked->applied) return Error(ErrorKind::unavailable, "the attempt no longer owns its record");
         return {};
@@ -154,7 +156,7 @@ private:
 
     template <class Input>
     std::shared_ptr<StoreJob> job_for(const Input& request) const {
-        return std::make_shared<StoreJob>(request, step_deadline(), call_);
+        return std::make_shared<StoreJob>(request, ctx_.while_alive(step_deadline(), Clock::now()), call_);
     }
 
     template <class Output>
@@ -171,7 +173,7 @@ private:
 
     Next offer() {
         if (Next refused =
-                call_->refuse_late_step(claim_.unprotected ? Event::Kind::handled : Event::Kind::atomic_ended))
+                call_->refuse_late_start(claim_.unprotected ? Event::Kind::handled : Event::Kind::atomic_ended))
             return refused;
         if (auto error = call_->runner_.complete_claim(claim_, sealed_request_)) return unavailable(*std::move(error));
         if (std::string_view& snapshot = claim_.begin.request_snapshot;

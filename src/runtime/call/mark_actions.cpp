@@ -21,7 +21,7 @@ bool Call::can_mark_writes() const noexcept {
 }
 
 /// An empty mark leaves the record's own.
-Result<FinishOutcome> Call::update_open_record(std::string_view mark, Deadline deadline) {
+Result<FinishOutcome> Call::update_open_record(std::string_view mark, const StoreDeadline& deadline) {
     FinishRequest update;
     update.trace_id = ctx_.execution.trace_id;
     update.version = ctx_.execution.version.load(std::memory_order_acquire);
@@ -35,7 +35,7 @@ Result<FinishOutcome> Call::update_open_record(std::string_view mark, Deadline d
 
 Result<void> Call::mark_write() {
     if (!ctx_.execution.must_mark_writes()) return {};
-    const auto marked = update_open_record(store_mark(), Clock::now() + ctx_.settings().budget);
+    const auto marked = update_open_record(store_mark(), ctx_.own_budget());
     if (!marked) return Error(ErrorKind::unavailable, "the record could not be marked", marked.error().text());
     if (!marked->applied) return Error(ErrorKind::unavailable, "the attempt no longer owns its record");
     return {};
@@ -45,9 +45,10 @@ Result<void> Call::mark_write() {
 Result<WriteMark> Call::read_mark() {
     if (!ctx_.execution.must_mark_writes()) return Error(ErrorKind::unsupported, "the attempt marks no writes");
     ctx_.execution.mark_decides = true;
-    const auto fenced = update_open_record({}, Clock::now() + ctx_.settings().budget);
+    const auto fenced = update_open_record({}, ctx_.own_budget());
     if (!fenced) return Error(ErrorKind::unavailable, "the record could not be written", fenced.error().text());
-    const auto found = find_record(ctx_.store(), ctx_.execution.trace_id);
+    const auto found =
+        find_record(ctx_.store(), ctx_.execution.trace_id, ctx_.while_alive(admin_deadline(), Clock::now()));
     if (!found) return Error(ErrorKind::unavailable, "the record could not be read", found.error().text());
     const std::optional<Record>& record = *found;
     const bool is_own = record && record->owner == ctx_.execution.owner &&

@@ -24,7 +24,7 @@ KeyReservation::KeyReservation(std::shared_ptr<ReservationSink> sink, CallContex
       keys_(std::move(keys)),
       blocking_(blocking),
       shard_(&ctx_.operation->shards.of(keys_.front().identity.trace_id)),
-      deadline_(Clock::now() + ctx_.settings().budget) {}
+      deadline_(ctx_.own_budget()) {}
 
 template <class First>
 void KeyReservation::advance(const First& first) {
@@ -56,7 +56,7 @@ KeyReservation::Step KeyReservation::send() {
     StoreClient& store = *shard_->store;
     if (reads_next()) {
         const FindRequest find{keys_[next_].identity.trace_id};
-        if (store.direct()) return evaluate(store.find(find, deadline_, Clock::now()));
+        if (store.direct()) return evaluate(store.find(find, deadline_.first, Clock::now()));
         return submit(std::make_shared<StoreJob>(find, deadline_, shared_from_this()));
     }
     BeginRequest mark;
@@ -67,9 +67,9 @@ KeyReservation::Step KeyReservation::send() {
     mark.status = RecordStatus::marked;
     mark.lease_millis = ctx_.settings().lease.count();
     mark.retention_millis = ctx_.settings().retention.count();
-    mark.not_after = store.clock().at(deadline_);
+    mark.not_after = store.clock().at(deadline_.first);
     mark.instance = ctx_.engine->instance;
-    if (store.direct()) return evaluate(store.begin(mark, deadline_, Clock::now()));
+    if (store.direct()) return evaluate(store.begin(mark, deadline_.first, Clock::now()));
     return submit(std::make_shared<StoreJob>(mark, deadline_, shared_from_this()));
 }
 
@@ -82,7 +82,7 @@ KeyReservation::Step KeyReservation::submit(const std::shared_ptr<StoreJob>& job
 }
 
 KeyReservation::Step KeyReservation::pause() {
-    if (Clock::now() + reservation_pause >= deadline_)
+    if (Clock::now() + reservation_pause >= deadline_.current(shard_->store->pace().signs()))
         return refuse(Error(ErrorKind::unavailable, "the record under this request's previous key stayed locked"));
     if (blocking_) {
         std::this_thread::sleep_for(reservation_pause);

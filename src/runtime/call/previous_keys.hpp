@@ -68,7 +68,7 @@ private:
     bool needs_whole_record_ = false;  ///< the mark has met a record, which a begin returns without its bodies
     std::size_t next_ = 0;
     const Shard* shard_;  ///< of `keys_[next_]`
-    const Deadline deadline_;
+    const StoreDeadline deadline_;
     std::optional<Error> error_;
 };
 

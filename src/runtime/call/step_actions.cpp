@@ -29,7 +29,7 @@ Call::Next Call::with_store_thread(const std::function<Next()>& work) {
 
 Call::Next Call::resume_request(BeginOutcome outcome) {
     return with_store_thread([this, outcome = std::move(outcome)]() -> Next {
-        const auto reserved = resume_.reserve(*outcome.record, outcome.now, to_deadline(action_.until));
+        const auto reserved = resume_.reserve(*outcome.record, outcome.now, store_deadline());
         if (!reserved)
             return not_begun(Error(ErrorKind::unavailable, reserved.error().message(), reserved.error().detail()),
                              false);
@@ -59,7 +59,7 @@ Call::Next Call::prepare_steps() {
 
 Call::Next Call::list_and_finish() {
     return with_store_thread([this]() -> Next {
-        auto listed = resume_.list_standing_effects(to_deadline(action_.until));
+        auto listed = resume_.list_standing_effects(store_deadline());
         ctx_.now = Clock::now();
         if (!listed) return finished(std::move(listed).error());
         return *listed ? finish(action_) : Next(finished(FinishOutcome{}));

@@ -116,7 +116,11 @@ Call::Clock::time_point Call::result_deadline() const {
 }
 
 /// Until when a joiner waits to learn whether an attempt runs at all. That takes no longer than a begin.
-Call::Clock::time_point Call::status_deadline() const { return result_deadline() + ctx_.settings().budget; }
+Call::Clock::time_point Call::status_deadline() const {
+    StoreDeadline deadline = ctx_.while_alive(result_deadline() + ctx_.settings().budget, ctx_.started);
+    deadline.step = ctx_.settings().budget;
+    return deadline.current(ctx_.store().pace().signs());
+}
 
 Answer Call::joiner_timed_out(SingleFlight::Left left) const {
     return left == SingleFlight::Left::while_running ? answers_.joiner_in_progress() : answers_.joiner_unavailable();

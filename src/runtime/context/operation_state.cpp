@@ -29,6 +29,7 @@ protocol::Rules rules_of(const config::OperationSettings& settings, const GateCl
     rules.allow_unprotected = settings.on_store_failure == OnStoreFailure::allow;
     rules.wait_for_answer = settings.on_duplicate == OnDuplicate::wait;
     rules.refuse_finished = settings.on_finished == OnFinished::refuse;
+    rules.waits_for_slow_store = settings.waits_for_slow_store;
     // In `hooked` mode the coordinator resolves an unknown outcome.
     const bool coordinated = settings.mode == Mode::hooked;
     rules.on_unknown = coordinated ? OnUnknown::ask : settings.on_unknown;

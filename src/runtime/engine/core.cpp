@@ -171,6 +171,10 @@ bool Core::drain(milliseconds timeout) {
 /// Stops reports, renewals and maintenance first, so that no new jobs reach the clients. Stops the timers last, because
 /// the queues use them.
 void Core::Components::stop() {
+    {
+        const std::lock_guard lock(mutex);
+        for (const auto& [name, shard] : backends.tables()) shard.store->stop_waiting();
+    }
     if (reporter) reporter->stop();
     context->renewer.stop();
     scheduler->stop();

@@ -46,16 +46,18 @@ Health Core::health() const {
             if (gate) gates.push_back(gate);
     }
     // A probe gets the time budget of a request, so a slow backend that still serves requests counts as available.
-    const Deadline deadline = std::chrono::steady_clock::now() + context()->settings.defaults.budget;
-    const auto check = [&](auto& client) {
+    const config::Settings& settings = context()->settings;
+    const Deadline now = std::chrono::steady_clock::now(), first = now + settings.defaults.budget;
+    const Deadline limit = settings.where.contains("budget-millis") ? first : now + base::max_wait_for_slow_store;
+    const auto check = [&](auto& client, const auto& deadline) {
         if (is_unavailable(client.state())) unavailable.insert(client.reporter().name());
         client.probe(deadline);
     };
     for (const auto& store : stores) {
         if (store->new_keys() != StoreClient::NewKeys::work) unavailable.insert(store->reporter().name());
-        check(*store);
+        check(*store, StoreDeadline(first, now, limit, settings.defaults.budget / 2));
     }
-    for (const auto& gate : gates) check(*gate);
+    for (const auto& gate : gates) check(*gate, first);
     health.away.assign(unavailable.begin(), unavailable.end());
     return health;
 }

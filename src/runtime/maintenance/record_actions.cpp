@@ -185,9 +185,10 @@ RecordTarget RecordTarget::of(EngineContext& engine, const OperationState& opera
             operation.table_id};
 }
 
-Result<std::optional<Record>> find_record(StoreClient& store, const std::string& trace_id) {
+Result<std::optional<Record>> find_record(StoreClient& store, const std::string& trace_id,
+                                          const StoreDeadline& deadline) {
     auto key = std::make_shared<const std::string>(trace_id);
-    auto found = run_job<FindOutcome>(store, std::make_shared<StoreJob>(FindRequest{*key}, admin_deadline(), key));
+    auto found = run_job<FindOutcome>(store, std::make_shared<StoreJob>(FindRequest{*key}, deadline, key));
     if (!found) return std::move(found).error();
     return std::move(found->record);
 }
@@ -204,12 +205,15 @@ Result<bool> finish_as_operator(const RecordTarget& target, const FinishRequest&
     return outcome->applied;
 }
 
-Result<FinishOutcome> finish_patiently(StoreClient& store, const FinishRequest& request, Deadline deadline,
+Result<FinishOutcome> finish_patiently(StoreClient& store, const FinishRequest& request, const StoreDeadline& deadline,
                                        const std::shared_ptr<const void>& owner) {
     constexpr std::chrono::milliseconds max_pause{128};
     for (std::chrono::milliseconds pause{2};; pause *= 2) {
         auto outcome = run_job<FinishOutcome>(store, std::make_shared<StoreJob>(request, deadline, owner));
-        if (outcome || pause > max_pause || std::chrono::steady_clock::now() + pause >= deadline) return outcome;
+        if (outcome) return outcome;
+        const Deadline now = std::chrono::steady_clock::now();
+        if (store.pace().is_slow(now)) pause = std::min(pause, max_pause);
+        if (pause > max_pause || now + pause >= deadline.current(store.pace().signs())) return outcome;
         const ErrorKind kind = outcome.error().kind();
         if (kind != ErrorKind::unavailable && kind != ErrorKind::overloaded) return outcome;
         std::this_thread::sleep_for(pause);

@@ -36,10 +36,12 @@ Result<Outcome> run_job(StoreClient& store, const std::shared_ptr<StoreJob>& job
     return std::move(std::get<Result<Outcome>>(job->out));
 }
 
-Result<std::optional<Record>> find_record(StoreClient& store, const std::string& trace_id);
+Result<std::optional<Record>> find_record(StoreClient& store, const std::string& trace_id,
+                                          const StoreDeadline& deadline = admin_deadline());
 
-/// A renewal or a duplicate may hold the row for a moment. Only a write that was certainly not applied is repeated.
-Result<FinishOutcome> finish_patiently(StoreClient& store, const FinishRequest& request, Deadline deadline,
+/// A renewal or a duplicate may hold the row for a moment, or for as long as its slow commit takes. Only a write that
+/// was certainly not applied is repeated.
+Result<FinishOutcome> finish_patiently(StoreClient& store, const FinishRequest& request, const StoreDeadline& deadline,
                                        const std::shared_ptr<const void>& owner);
 
 /// Reads a record, and ends it if it `is_unwritten` or `is_completed`. Returns the status that it wrote.

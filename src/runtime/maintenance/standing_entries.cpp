@@ -56,7 +56,7 @@ std::shared_ptr<const StandingEntry> make_standing_entry(const EngineContext& en
 /// Creates the entry if it is missing, and gives it the status unless it is closed.
 Result<void> write_standing_entry(const Shard& shard, OperationState& operation,
                                   const std::shared_ptr<const StandingEntry>& entry, const Owner& owner,
-                                  RecordStatus status, Deadline deadline) {
+                                  RecordStatus status, const StoreDeadline& deadline) {
     using Kind = BeginOutcome::Kind;
     StoreClient& store = *shard.store;
     BeginRequest claim;
@@ -66,7 +66,7 @@ Result<void> write_standing_entry(const Shard& shard, OperationState& operation,
     claim.request_hash = entry->hash;
     claim.lease_millis = operation.settings.lease.count();
     claim.retention_millis = operation.settings.retention.count();
-    claim.not_after = store.clock().at(deadline);
+    claim.not_after = store.clock().at(deadline.first);
     claim.instance = entry->instance;
     claim.request_snapshot = entry->details;
     const auto begun = run_job<BeginOutcome>(store, std::make_shared<StoreJob>(claim, deadline, entry));
@@ -92,7 +92,7 @@ Result<void> write_standing_entry(const Shard& shard, OperationState& operation,
 }  // namespace
 
 Result<void> add_standing_entry(const EngineContext& engine, OperationState& operation, const ExecutionState& request,
-                                Deadline deadline) {
+                                const StoreDeadline& deadline) {
     const auto entry = make_standing_entry(engine, operation, request, request.version.load(std::memory_order_acquire));
     auto written = write_standing_entry(operation.shards.of(entry->trace_id), operation, entry, request.owner,
                                         RecordStatus::unknown, deadline);
@@ -106,7 +106,8 @@ Result<void> add_standing_entry(const EngineContext& engine, OperationState& ope
 }
 
 Result<void> withdraw_standing_entry(const EngineContext& engine, OperationState& operation,
-                                     const ExecutionState& request, std::uint64_t version, Deadline deadline) {
+                                     const ExecutionState& request, std::uint64_t version,
+                                     const StoreDeadline& deadline) {
     const auto entry = make_standing_entry(engine, operation, request, version);
     return write_standing_entry(operation.shards.of(entry->trace_id), operation, entry, request.owner,
                                 RecordStatus::success, deadline);

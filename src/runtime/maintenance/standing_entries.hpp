@@ -11,10 +11,11 @@
 namespace nebis::runtime {
 
 Result<void> add_standing_entry(const EngineContext& engine, OperationState& operation, const ExecutionState& request,
-                                Deadline deadline);
+                                const StoreDeadline& deadline);
 
 /// Closes the entry of the earlier attempt with this version, also if that attempt has not written it yet.
 Result<void> withdraw_standing_entry(const EngineContext& engine, OperationState& operation,
-                                     const ExecutionState& request, std::uint64_t version, Deadline deadline);
+                                     const ExecutionState& request, std::uint64_t version,
+                                     const StoreDeadline& deadline);
 
 }  // namespace nebis::runtime

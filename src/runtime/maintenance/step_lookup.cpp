@@ -48,7 +48,7 @@ Result<bool> scan_for_items(const EngineContext& engine, const Shard& shard, Rec
 }  // namespace
 
 Result<std::optional<Record>> find_step_record(const OperationState& step, const std::string& trace_id,
-                                               Deadline deadline) {
+                                               const StoreDeadline& deadline) {
     const auto key = std::make_shared<const std::string>(trace_id);
     const auto find_in = [&](const Shard& shard) -> Result<std::optional<Record>> {
         auto found = run_job<FindOutcome>(*shard.store, std::make_shared<StoreJob>(FindRequest{*key}, deadline, key));
@@ -97,7 +97,7 @@ Result<void> complete_journal(const EngineContext& engine, const OperationState&
 }
 
 Result<std::optional<StoreMillis>> reserve_request(StoreClient& store, const Record& seen,
-                                                   std::chrono::milliseconds time, Deadline deadline) {
+                                                   std::chrono::milliseconds time, const StoreDeadline& deadline) {
     const auto key = std::make_shared<const std::string>(seen.trace_id);
     const RenewRequest reserve{*key, seen.version, seen.owner, time.count(), true};
     const auto reserved = run_job<RenewOutcome>(store, std::make_shared<StoreJob>(reserve, deadline, key));

@@ -14,7 +14,7 @@ namespace nebis::runtime {
 
 /// Also finds a record that has expired, or that a split has moved.
 Result<std::optional<Record>> find_step_record(const OperationState& step, const std::string& trace_id,
-                                               Deadline deadline);
+                                               const StoreDeadline& deadline);
 
 /// Adds entries for the steps that an incomplete journal lacks, and marks it as complete unless some may be missing.
 /// `record` is the request's record as its last attempt left it.
@@ -25,6 +25,6 @@ Result<void> complete_journal(const EngineContext& engine, const OperationState&
 /// journal must hold this reservation. The next write to the record ends it. Returns its end by the store's clock;
 /// nothing if the record has changed or is reserved.
 Result<std::optional<StoreMillis>> reserve_request(StoreClient& store, const Record& seen,
-                                                   std::chrono::milliseconds time, Deadline deadline);
+                                                   std::chrono::milliseconds time, const StoreDeadline& deadline);
 
 }  // namespace nebis::runtime

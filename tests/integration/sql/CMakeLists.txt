@@ -12,3 +12,5 @@ nebis_test(sql_sealed_test SOURCES sealed_sql_test.cpp LINK nebis_test_sql Nebis
            LABELS integration kill TIMEOUT 300 TOGETHER)
 nebis_test(sql_admin_test SOURCES admin_sql_test.cpp LINK nebis_test_sql Nebis::mysql Nebis::postgres
            LABELS integration kill TIMEOUT 300 TOGETHER)
+nebis_test(sql_slow_store_test SOURCES slow_store_sql_test.cpp LINK nebis_test_sql nebis_faultproxy
+           LABELS integration kill TIMEOUT 300 TOGETHER)

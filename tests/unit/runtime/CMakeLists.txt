@@ -4,6 +4,7 @@ nebis_test(runtime_test
             ../drivers/sql/schema_text_test.cpp backend/store_clock_test.cpp call/unprotected_test.cpp maintenance/upkeep_test.cpp engine/wrapped_test.cpp
             ../public/idempotent_test.cpp call/existing_records_test.cpp attempt/late_attempt_test.cpp
             maintenance/failpoints_test.cpp engine/key_rule_guard_test.cpp engine/earlier_records_test.cpp duplicates/repeats_test.cpp
+            backend/slow_store_test.cpp
     LINK Nebis::messaging Nebis::core Nebis::memory Nebis::local
     LABELS unit
     TIMEOUT 30)

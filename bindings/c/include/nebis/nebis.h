@@ -25,7 +25,7 @@ extern "C" {
 
 // NOLINTBEGIN(modernize-*): this header is C
 
-#define NEBIS_API_VERSION 6
+#define NEBIS_API_VERSION 7
 
 typedef struct nebis_engine nebis_engine;
 typedef struct nebis_operation nebis_operation;

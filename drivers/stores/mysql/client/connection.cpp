@@ -7,6 +7,7 @@
 #include "tls.hpp"
 #include "toolkit/password_file.hpp"
 
+#include <fcntl.h>
 #include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -30,11 +31,37 @@ std::int64_t millis_until(Deadline deadline) {
     return std::chrono::ceil<milliseconds>(deadline - steady_clock::now()).count();
 }
 
+bool has_passed(Deadline deadline) { return steady_clock::now() >= base::ServerWait::extended(deadline); }
+
 /// For `localhost`, the client library ignores the port and uses its default socket. That is right only for the default
 /// port, and only if the socket exists: a server in a container has none.
 bool needs_tcp(const Place& place) {
     return place.host == "localhost" && (place.port != MARIADB_PORT || ::access(MARIADB_UNIX_ADDR, F_OK) != 0);
 }
+
+class UnansweredSocket final : public driver::SessionWatch::Unanswered {
+public:
+    /// Takes the connection away from the client library, whose descriptor is left with a socket that has no peer.
+    explicit UnansweredSocket(int descriptor) noexcept : socket_(::fcntl(descriptor, F_DUPFD_CLOEXEC, 0)) {
+        const int unconnected = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+        if (unconnected < 0) return;
+        ::dup3(unconnected, descriptor, O_CLOEXEC);
+        ::close(unconnected);
+    }
+    ~UnansweredSocket() override {
+        if (socket_ >= 0) ::close(socket_);
+    }
+    UnansweredSocket(const UnansweredSocket&) = delete;
+    UnansweredSocket& operator=(const UnansweredSocket&) = delete;
+
+    bool has_reply() noexcept override {
+        pollfd one{socket_, POLLIN, 0};
+        return socket_ < 0 || ::poll(&one, 1, 0) > 0;
+    }
+
+private:
+    const int socket_;
+};
 
 }  // namespace
 
@@ -66,11 +93,25 @@ bool Connection::wait(int& status, Deadline deadline) {
     }
 }
 
+bool Connection::await_reply(int& status, Deadline deadline) {
+    using End = driver::SessionWatch::End;
+    if (!watched_.watch || (status & MYSQL_WAIT_WRITE) != 0) return wait(status, base::ServerWait::extended(deadline));
+    const Deadline sent = steady_clock::now();
+    try {
+        const End end = watched_.watch->await(sent, deadline, [&](Deadline until) { return wait(status, until); });
+        if (end != End::unanswered) return end == End::answered;
+        const auto socket = static_cast<int>(mysql_get_socket(handle_));
+        watched_.watch->keep(watched_.use, sent, std::make_unique<UnansweredSocket>(socket));
+    } catch (const std::bad_alloc&) {  // the library's call must still be ended
+    }
+    return false;
+}
+
 template <class Go>
 bool Connection::finish(int status, Deadline deadline, Go go) {
     bool in_time = true;
     while (status != 0) {
-        if (in_time && !wait(status, deadline)) {
+        if (in_time && !await_reply(status, deadline)) {
             in_time = false;
             spent_ = true;
             // The library call must run to its end. After the shutdown it fails at once.
@@ -82,7 +123,10 @@ bool Connection::finish(int status, Deadline deadline, Go go) {
     return in_time;
 }
 
-Result<std::unique_ptr<Connection>> Connection::open(const Options& options, Deadline deadline) {
+Result<std::unique_ptr<Connection>> Connection::open(const Options& options, Deadline deadline,
+                                                     const driver::Watched& watched) {
+    if (auto admitted = watched.admit(deadline); !admitted) return std::move(admitted).error();
+    deadline = base::ServerWait::extended(deadline);
     auto places = places_of(options);
     if (!places) return std::move(places).error();
     const driver::UserWatch user(options.current_login);
@@ -100,6 +144,7 @@ Result<std::unique_ptr<Connection>> Connection::open(const Options& options, Dea
         auto made = open_one(options, (*places)[i], *login, now + share);
         if (made) {
             (*made)->user_ = user;
+            if (!(*made)->is_tidb()) (*made)->watched_ = watched;
             return made;
         }
         last = std::move(made).error();
@@ -184,7 +229,7 @@ Error Connection::fault() {
 
 Result<Answers> Connection::run(const Script& script, Deadline deadline) {
     refusal_ = 0;
-    if (millis_until(deadline) <= 0) return too_late();
+    if (has_passed(deadline)) return too_late();
     if (script.sql().size() + packet_header > longest_) return too_big();
     Answers answers;
     answers.reserve(script.statements());

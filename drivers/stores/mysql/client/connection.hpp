@@ -6,6 +6,7 @@
 #include "connect_options.hpp"
 #include "nebis/mysql.hpp"
 #include "script.hpp"
+#include "sql/server_activity.hpp"
 #include "statement_monitor.hpp"
 #include "toolkit/user_watch.hpp"
 
@@ -16,11 +17,15 @@
 
 namespace nebis::mysql {
 
-/// One connection that never blocks past a deadline. **Threads**: one at a time.
+/// One connection. It blocks past a deadline only if its `driver::SessionWatch` finds the server busy. **Threads**: one
+/// at a time.
 class Connection {
 public:
+    static constexpr auto family = driver::ServerFamily::mysql;
+
     /// Connects and applies the session settings that the store's guarantees depend on.
-    static Result<std::unique_ptr<Connection>> open(const Options& options, Deadline deadline);
+    static Result<std::unique_ptr<Connection>> open(const Options& options, Deadline deadline,
+                                                    const driver::Watched& watched = {});
     ~Connection();
     Connection(const Connection&) = delete;
     Connection& operator=(const Connection&) = delete;
@@ -72,6 +77,7 @@ public:
     /// restart costs only an idle connection and causes no unknown outcome.
     bool usable() noexcept;
     void spend() noexcept { spent_ = true; }
+    const driver::Watched& watched() const noexcept { return watched_; }
     driver::UserWatch& user() noexcept { return user_; }
 
 private:
@@ -82,6 +88,8 @@ private:
     Result<void> pin(const Options& options, Deadline deadline);
     /// Waits for the socket events in `status`, and replaces them with those that occurred. False at the deadline.
     bool wait(int& status, Deadline deadline);
+    /// The same for the reply to a statement. The watch may take the socket over.
+    bool await_reply(int& status, Deadline deadline);
     /// Continues a non-blocking library call until it is done. False if the deadline passed and the call was aborted.
     template <class Go>
     bool finish(int status, Deadline deadline, Go go);
@@ -96,6 +104,7 @@ private:
     unsigned generation_ = base::process_generation();
     StatementMonitor watch_;
     driver::UserWatch user_;
+    driver::Watched watched_;  ///< set after the login
     std::size_t longest_ = 0;  ///< the largest packet that the server accepts
     std::vector<std::string> resets_;
     unsigned refusal_ = 0;

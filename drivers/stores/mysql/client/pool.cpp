@@ -41,8 +41,9 @@ Result<void> prepare_for_bodies(Connection& connection, const Options& options, 
     return {};
 }
 
-Result<std::unique_ptr<Connection>> open_for_bodies(const Options& options, const std::string&, Deadline deadline) {
-    auto opened = Connection::open(options, deadline);
+Result<std::unique_ptr<Connection>> open_for_bodies(const Options& options, const driver::Watched& watched,
+                                                    const std::string&, Deadline deadline) {
+    auto opened = Connection::open(options, deadline, watched);
     if (!opened) return opened;
     if (auto ready = prepare_for_bodies(**opened, options, deadline); !ready)
         return surely_not_applied(std::move(ready).error());

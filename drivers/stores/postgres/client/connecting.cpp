@@ -33,7 +33,10 @@ std::string server_of(const PGconn* connection) { return std::string(PQhost(conn
 
 }  // namespace
 
-Result<std::unique_ptr<Connection>> Connection::open(const Options& options, Deadline deadline) {
+Result<std::unique_ptr<Connection>> Connection::open(const Options& options, Deadline deadline,
+                                                     const driver::Watched& watched) {
+    if (auto admitted = watched.admit(deadline); !admitted) return std::move(admitted).error();
+    deadline = base::ServerWait::extended(deadline);
     const auto places = places_of(options);
     if (!places) return places.error();
     const driver::UserWatch user(options.current_login);
@@ -46,7 +49,10 @@ Result<std::unique_ptr<Connection>> Connection::open(const Options& options, Dea
     std::vector<std::pair<std::unique_ptr<Connection>, Deadline>> unfinished;
     const auto logs_in = [&](std::unique_ptr<Connection>& connection, Deadline until, Deadline limit) {
         auto up = connection->log_in(places->size() > 1, until);
-        if (up) return true;
+        if (up) {
+            connection->watched_ = watched;
+            return true;
+        }
         if (connection->connecting() && until < limit) {
             unfinished.emplace_back(std::move(connection), limit);
         } else {

@@ -31,6 +31,8 @@ std::int64_t millis_until(Deadline deadline) {
     return std::chrono::ceil<milliseconds>(deadline - steady_clock::now()).count();
 }
 
+bool has_passed(Deadline deadline) { return steady_clock::now() >= base::ServerWait::extended(deadline); }
+
 Error too_late() {
     return Error(ErrorKind::unavailable, "PostgreSQL did not reply before the caller's deadline")
         .with_code("postgres-slow");
@@ -63,6 +65,19 @@ struct BinaryParams {
     std::vector<int> lengths, formats;
 };
 
+class UnansweredConnection final : public driver::SessionWatch::Unanswered {
+public:
+    explicit UnansweredConnection(std::shared_ptr<PGconn> connection) : connection_(std::move(connection)) {}
+
+    bool has_reply() noexcept override {
+        pollfd one{PQsocket(connection_.get()), POLLIN, 0};
+        return ::poll(&one, 1, 0) > 0;
+    }
+
+private:
+    std::shared_ptr<PGconn> connection_;
+};
+
 }  // namespace
 
 Error answered(PGresult* result) {
@@ -85,13 +100,26 @@ bool Connection::wait(short events, Deadline deadline) const {
     }
 }
 
-Connection::Connection(PGconn* connection, milliseconds statement_timeout)
-    : connection_(connection), statement_timeout_(statement_timeout.count()) {
-    PQsetNoticeReceiver(connection_, on_notice, this);
+bool Connection::await_reply(Deadline deadline) {
+    using End = driver::SessionWatch::End;
+    if (!watched_.watch) return wait(POLLIN, deadline);
+    const Deadline sent = steady_clock::now();
+    const End end = watched_.watch->await(sent, deadline, [this](Deadline until) { return wait(POLLIN, until); });
+    if (end == End::answered) return true;
+    spent_ = true;
+    if (end == End::unanswered)
+        watched_.watch->keep(watched_.use, sent, std::make_unique<UnansweredConnection>(owner_));
+    return false;
 }
 
-Connection::~Connection() {
-    if (!inherited()) PQfinish(connection_);
+Connection::Connection(PGconn* connection, milliseconds statement_timeout)
+    : connection_(connection),
+      owner_(connection,
+             [process = ::getpid()](PGconn* closed) {
+                 if (::getpid() == process) PQfinish(closed);  // see `inherited`
+             }),
+      statement_timeout_(statement_timeout.count()) {
+    PQsetNoticeReceiver(connection_, on_notice, this);
 }
 
 void Connection::on_notice(void* self, const PGresult* notice) {
@@ -132,7 +160,7 @@ Result<void> Connection::flush(Deadline deadline) {
         const int left = PQflush(connection_);
         if (left == 0) return {};
         if (left < 0) return broken();
-        if (!wait(POLLIN | POLLOUT, deadline)) {
+        if (!wait(POLLIN | POLLOUT, base::ServerWait::extended(deadline))) {
             spent_ = true;
             return lost("timed out while sending");
         }
@@ -143,7 +171,7 @@ Result<void> Connection::flush(Deadline deadline) {
 
 Result<PGresult*> Connection::next(Deadline deadline) {
     while (PQisBusy(connection_) == 1) {
-        if (!wait(POLLIN, deadline)) {
+        if (!await_reply(deadline)) {
             spent_ = true;
             return lost("timed out while waiting for the answer");
         }
@@ -158,7 +186,7 @@ Result<Rows> Connection::query(const std::string& sql, Deadline deadline) {
 }
 
 Result<Rows> Connection::query_alone(const std::string& sql, Deadline deadline) {
-    if (millis_until(deadline) <= 0) return too_late();
+    if (has_passed(deadline)) return too_late();
     unreplicated_ = false;
     if (PQsendQuery(connection_, for_primary(sql).c_str()) != 1) return surely_not_applied(broken());
     return last_result(deadline);
@@ -166,7 +194,7 @@ Result<Rows> Connection::query_alone(const std::string& sql, Deadline deadline) 
 
 Result<Rows> Connection::query(const std::string& sql, const Params& params, std::span<const Oid> types,
                                Deadline deadline) {
-    if (millis_until(deadline) <= 0) return too_late();
+    if (has_passed(deadline)) return too_late();
     const BinaryParams binary(params);
     if (PQsendQueryParams(connection_, for_primary(sql).c_str(), static_cast<int>(types.size()), types.data(),
                           binary.values.data(), binary.lengths.data(), binary.formats.data(), 1) != 1)
@@ -224,9 +252,10 @@ Result<void> Connection::prepare(const std::string& table, Deadline deadline, Us
 
 Result<std::vector<Rows>> Connection::run(std::initializer_list<Step> steps, Deadline deadline) {
     refused_.reset();
-    const auto left = millis_until(deadline);
-    if (left <= 0) return too_late();
-    // The server must time out no later than the client. Rounding down to a power of two avoids frequent updates.
+    if (has_passed(deadline)) return too_late();
+    const auto left = std::max<std::int64_t>(1, millis_until(base::ServerWait::for_server(deadline)));
+    // The server must time out no later than the client would. A commit is exempt. Rounding down to a power of two
+    // avoids frequent updates.
     const auto timeout = left >= statement_timeout_
                              ? statement_timeout_
                              : static_cast<std::int64_t>(std::bit_floor(static_cast<std::uint64_t>(left)));
@@ -242,7 +271,7 @@ Result<std::vector<Rows>> Connection::run(std::initializer_list<Step> steps, Dea
 
 Result<std::vector<Rows>> Connection::go_on(std::initializer_list<Step> steps, Deadline deadline) {
     refused_.reset();
-    if (millis_until(deadline) <= 0) return too_late();
+    if (has_passed(deadline)) return too_late();
     if (pooled_ && !in_transaction()) return exchange_pooled(steps, nullptr, deadline);
     return exchange(steps, nullptr, deadline);
 }

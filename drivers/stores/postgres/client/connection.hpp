@@ -4,6 +4,7 @@
 #include "codec.hpp"
 #include "connect_options.hpp"
 #include "nebis/postgres.hpp"
+#include "sql/server_activity.hpp"
 #include "statements.hpp"
 #include "toolkit/user_watch.hpp"
 
@@ -26,17 +27,20 @@ struct Step {
     const Params* params = nullptr;
 };
 
-/// One connection that never blocks past a deadline. **Threads**: one at a time.
+/// One connection. It blocks past a deadline only if its `driver::SessionWatch` finds the server busy. **Threads**: one
+/// at a time.
 ///
 /// A direct connection applies its settings once and prepares named statements. Behind a pooler, each transaction may
 /// run in a different server session that is shared with other clients. Each transaction then applies its settings
 /// locally, in the same round trip, and statements are unnamed.
 class Connection {
 public:
+    static constexpr auto family = driver::ServerFamily::postgres;
+
     /// Connects to the first address that responds. If there are several addresses, the server must also be writable.
     /// Applies the settings that the store's guarantees depend on.
-    static Result<std::unique_ptr<Connection>> open(const Options& options, Deadline deadline);
-    ~Connection();
+    static Result<std::unique_ptr<Connection>> open(const Options& options, Deadline deadline,
+                                                    const driver::Watched& watched = {});
     Connection(const Connection&) = delete;
     Connection& operator=(const Connection&) = delete;
 
@@ -90,6 +94,7 @@ public:
     /// restart causes a reconnect and not an unknown outcome.
     bool usable() noexcept;
     void spend() noexcept { spent_ = true; }
+    const driver::Watched& watched() const noexcept { return watched_; }
     driver::UserWatch& user() noexcept { return user_; }
 
 private:
@@ -104,6 +109,8 @@ private:
 
     /// Returns false if the deadline passed.
     bool wait(short events, Deadline deadline) const;
+    /// The same for the reply to a statement. The watch may take the connection over.
+    bool await_reply(Deadline deadline);
     Result<void> connect(Deadline deadline);
     Result<void> flush(Deadline deadline);
     /// Returns the next result of a statement, or null after the last one.
@@ -121,11 +128,13 @@ private:
     bool inherited() const noexcept { return ::getpid() != process_; }
 
     PGconn* connection_;
+    std::shared_ptr<PGconn> owner_;  ///< shared with the watch while a statement is unanswered
     pid_t process_ = ::getpid();
     PostgresPollingStatusType polling_ = PGRES_POLLING_WRITING;
     bool pooled_ = false;
     Params identity_;
     driver::UserWatch user_;
+    driver::Watched watched_;         ///< set after the login
     std::string query_settings_;      ///< behind a pooler: the SQL that starts each transaction of `query`
     std::vector<std::string> texts_;  ///< behind a pooler: the statements, indexed by `Sql`
     bool unreplicated_ = false;       ///< the server warned that a commit did not wait for its standby

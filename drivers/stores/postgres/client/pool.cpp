@@ -10,9 +10,10 @@ namespace nebis::postgres {
 namespace detail {
 namespace {
 
-Result<std::unique_ptr<Connection>> open_for(const Options& options, const std::string& table, Deadline deadline) {
+Result<std::unique_ptr<Connection>> open_for(const Options& options, const driver::Watched& watched,
+                                             const std::string& table, Deadline deadline) {
     if (!good_table_name(table)) return bad_table_name();
-    auto opened = Connection::open(options, deadline);
+    auto opened = Connection::open(options, deadline, watched);
     if (!opened) return opened;
     const auto until = std::min(deadline, std::chrono::steady_clock::now() + options.connect_timeout);
     if (!(*opened)->pooled())

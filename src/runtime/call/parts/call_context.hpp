@@ -24,6 +24,17 @@ struct CallContext {
     StoreClient& store() const noexcept { return *shard->store; }
     base::HashedKey key() const noexcept { return {execution.trace_id, trace_hash}; }
     bool enforced() const noexcept { return keyed && settings().enforcement == Enforcement::enforce; }
+    /// Lets `deadline` move while the store is alive, if the operation waits for a slow store. The wait began at
+    /// `since`.
+    StoreDeadline while_alive(Deadline deadline, Deadline since) const noexcept {
+        if (!settings().waits_for_slow_store) return deadline;
+        return {deadline, since, since + base::max_wait_for_slow_store, settings().budget / 2};
+    }
+    /// The deadline of a mark, or of other work on the store that has a time budget of its own.
+    StoreDeadline own_budget() const noexcept {
+        const Deadline since = Clock::now();
+        return while_alive(since + settings().budget, since);
+    }
 
     const std::shared_ptr<EngineContext> engine;
     const std::shared_ptr<OperationState> operation;

@@ -35,7 +35,8 @@ bool Correction::allowed() const {
     return key_source_ == KeyRule::Kind::expression || key_source_ == KeyRule::Kind::fields;
 }
 
-std::shared_ptr<StoreJob> Correction::start(const RequestHash& hash, Deadline deadline, bool after_mismatch) {
+std::shared_ptr<StoreJob> Correction::start(const RequestHash& hash, const StoreDeadline& deadline,
+                                            bool after_mismatch) {
     NEBIS_COVER("looked for a failed record behind a mismatch");
     ++tries_;
     result_ = std::make_shared<Result<bool>>(false);

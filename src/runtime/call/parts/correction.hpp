@@ -23,7 +23,7 @@ public:
 
     /// Returns the store job that reads and purges the record. It is pending until `take_result` or `cancel`.
     /// Without `after_mismatch`, the key always counts as free, and the next begin decides.
-    std::shared_ptr<StoreJob> start(const RequestHash& hash, Deadline deadline, bool after_mismatch = true);
+    std::shared_ptr<StoreJob> start(const RequestHash& hash, const StoreDeadline& deadline, bool after_mismatch = true);
     bool pending() const noexcept { return result_ != nullptr; }
     bool tried() const noexcept { return tries_ > 0; }
     /// Returns whether the key is free. If it is not, there are no more tries.

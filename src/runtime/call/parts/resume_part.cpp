@@ -36,7 +36,7 @@ EntryState entry_state_of(RecordStatus status) {
 }
 
 /// The transaction of an UNKNOWN `atomic` step has not committed. Once its record is FAIL, it cannot.
-bool rule_out_commit(const OperationState& step, const Record& record, Deadline deadline) {
+bool rule_out_commit(const OperationState& step, const Record& record, const StoreDeadline& deadline) {
     if (record.status != RecordStatus::unknown || !record.outcome_ref.empty()) return false;
     if (step.settings.mode != Mode::atomic)
         return settle_by_mark(*step.shards.of(record.trace_id).store, record.trace_id, step.settings.retention) ==
@@ -110,11 +110,14 @@ bool ResumePart::is_unfinished(const Record& record, StoreMillis now) const {
            });
 }
 
-Result<bool> ResumePart::reserve(const Record& record, StoreMillis now, Deadline deadline) {
+Result<bool> ResumePart::reserve(const Record& record, StoreMillis now, const StoreDeadline& deadline) {
     State next;
     next.journal = payload::read_journal(record);
     if (next.journal.undoing && !abandoned_record(ctx_.request)) return false;
-    const auto reserved = reserve_request(ctx_.store(), record, ctx_.settings().budget, deadline);
+    // The reservation must outlast its own commit.
+    const bool is_slow = ctx_.store().pace().was_slow_lately(ctx_.now);
+    const auto reserved =
+        reserve_request(ctx_.store(), record, is_slow ? ctx_.settings().lease : ctx_.settings().budget, deadline);
     if (!reserved) return reserved.error();
     if (!*reserved) return false;
 
@@ -136,6 +139,8 @@ Result<bool> ResumePart::reserve(const Record& record, StoreMillis now, Deadline
     ctx_.execution.steps->resume(std::move(stored), ctx_.now + time_kept(record, earlier, now));
     return true;
 }
+
+StoreMillis ResumePart::reserved_until() const noexcept { return state_ ? state_->reserved_until : 0; }
 
 void ResumePart::complete(BeginRequest& request) noexcept {
     if (!state_) return;
@@ -162,7 +167,7 @@ Result<StepRun::Found> ResumePart::read_step(payload::JournalEntry& entry) const
     const bool had_result = entry.state == EntryState::finished || entry.state == EntryState::refused;
     if (entry.state != EntryState::started && !(abandoned && had_result)) return found;
 
-    const Deadline deadline = CallContext::Clock::now() + ctx_.settings().budget;
+    const StoreDeadline deadline = ctx_.own_budget();
     auto read = find_step_record(step ? *step : *ctx_.operation,
                                  identify::make_step_trace_id(stored.run, entry.name, entry.item), deadline);
     if (!read) return std::move(read).error();
@@ -197,8 +202,8 @@ Result<void> ResumePart::prepare() {
         tracking.found.push_back(*std::move(found));
     }
     if (const std::uint64_t listed_by = std::exchange(tracking.journal.listed_by, 0); listed_by != 0) {
-        const auto withdrawn = withdraw_standing_entry(*ctx_.engine, *ctx_.operation, ctx_.execution, listed_by,
-                                                       CallContext::Clock::now() + ctx_.settings().budget);
+        const auto withdrawn =
+            withdraw_standing_entry(*ctx_.engine, *ctx_.operation, ctx_.execution, listed_by, ctx_.own_budget());
         if (!withdrawn) return Error(ErrorKind::unavailable, withdrawn.error().message(), withdrawn.error().detail());
     }
     tracking.abandoned = abandoned;
@@ -235,7 +240,7 @@ Result<void> ResumePart::write_journal(Response journal) const noexcept try {
     note.from_unknown = false;
     note.response = &kept->second;
     note.retention_millis = ctx_.settings().retention.count();
-    const auto written = finish_patiently(ctx_.store(), note, CallContext::Clock::now() + ctx_.settings().budget, kept);
+    const auto written = finish_patiently(ctx_.store(), note, ctx_.own_budget(), kept);
     if (!written)
         return Error(ErrorKind::unavailable,
                      "the step did not start, because its request's record could not be written",
@@ -252,7 +257,7 @@ bool ResumePart::must_list(RecordStatus status) const {
     return state_ && is_terminal(status) && !state_->listed && !ctx_.execution.steps->standing_effects().empty();
 }
 
-Result<bool> ResumePart::list_standing_effects(Deadline deadline) {
+Result<bool> ResumePart::list_standing_effects(const StoreDeadline& deadline) {
     Result<void> written;
     if (!state_->noted_listing)
         written = ctx_.execution.steps->note_listing(ctx_.execution.version.load(std::memory_order_acquire));

@@ -20,7 +20,9 @@ public:
     bool is_unfinished(const Record& record, StoreMillis now) const;
     /// Returns true if the next begin takes the unfinished record over, and false if another attempt comes first. It
     /// blocks.
-    Result<bool> reserve(const Record& record, StoreMillis now, Deadline deadline);
+    Result<bool> reserve(const Record& record, StoreMillis now, const StoreDeadline& deadline);
+    /// The latest time at which the next begin may use that reservation; 0 if there is none.
+    StoreMillis reserved_until() const noexcept;
     /// Lets one begin use the reservation.
     void complete(BeginRequest& request) noexcept;
     /// The journal that the claim must carry; empty for a first attempt.
@@ -34,7 +36,7 @@ public:
     /// True if the request may not end with this status before `list_standing_effects` has succeeded.
     bool must_list(RecordStatus status) const;
     /// Returns false if the attempt has lost its record. It blocks.
-    Result<bool> list_standing_effects(Deadline deadline);
+    Result<bool> list_standing_effects(const StoreDeadline& deadline);
     /// Makes the finish keep the journal of an unfinished request. It then points into this object.
     void complete(FinishRequest& request, bool handler_ran);
 

@@ -143,7 +143,7 @@ Answer StepPart::replay_failure(const StepRun::Entry& entry) const {
 }
 
 /// Gives a finished step whose record is gone an UNKNOWN one, which a resolver or an operator can settle.
-Answer StepPart::hold_lost_step(const BeginRequest& claim, Deadline deadline,
+Answer StepPart::hold_lost_step(const BeginRequest& claim, const StoreDeadline& deadline,
                                 const std::shared_ptr<const void>& call) const {
     const auto begun = run_job<BeginOutcome>(ctx_.store(), std::make_shared<StoreJob>(claim, deadline, call));
     if (!begun) return answers_.refused(begun.error(), Outcome::unavailable);
@@ -166,7 +166,7 @@ std::optional<Answer> StepPart::replay(const std::function<BeginRequest()>& clai
                                        const std::shared_ptr<const void>& call) {
     const StepRun::Entry entry = parent_->steps->entry(id_);
     if (entry.state == StepRun::State::failed_for_good) return replay_failure(entry);
-    const Deadline deadline = ctx_.now + ctx_.settings().budget;
+    const StoreDeadline deadline = ctx_.own_budget();
     auto found = find_step_record(*ctx_.operation, ctx_.execution.trace_id, deadline);
     if (!found) return answers_.refused(std::move(found).error(), Outcome::unavailable);
     if (!*found) return hold_lost_step(claim(), deadline, call);

@@ -39,7 +39,8 @@ public:
 
 private:
     Answer replay_failure(const StepRun::Entry& entry) const;
-    Answer hold_lost_step(const BeginRequest& claim, Deadline deadline, const std::shared_ptr<const void>& call) const;
+    Answer hold_lost_step(const BeginRequest& claim, const StoreDeadline& deadline,
+                          const std::shared_ptr<const void>& call) const;
     StepRun::Ending ending_of(const AttemptResult& result, const Answer& answer) const;
 
     CallContext& ctx_;

@@ -15,7 +15,13 @@ public:
 
     explicit Budget(Millis total) noexcept : total_(total) {}
 
-    void start(Millis now) noexcept { end_ = now + total_; }
+    void start(Millis now) noexcept {
+        started_ = now;
+        end_ = now + total_;
+    }
+    /// The time up to `now`, spent waiting for a slow store, does not count.
+    void refill(Millis now) noexcept { end_ = std::max(end_, now + total_); }
+    Millis started() const noexcept { return started_; }
     void pause(Millis now) noexcept { paused_at_ = now; }
     void resume(Millis now) noexcept {
         if (paused_at_ == not_paused) return;
@@ -36,6 +42,7 @@ private:
     static constexpr Millis not_paused = -1;
 
     Millis total_;
+    Millis started_ = 0;
     Millis end_ = 0;
     Millis paused_at_ = not_paused;
 };

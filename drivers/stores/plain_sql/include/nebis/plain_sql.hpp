@@ -38,11 +38,13 @@ struct Failure {
 struct Replies {
     std::vector<Reply> replies;      ///< one for each statement that succeeded
     std::optional<Failure> failure;  ///< of the statement after those
+    bool running = false;            ///< the failure is only that the deadline has passed; see `Connection::resume`
 };
 
 /// A borrowed connection to the primary server, in auto-commit mode and outside any transaction of the application.
 /// The store starts and ends its transactions with SQL. The destructor returns the connection; by then the store has
-/// either left the session as it found it, or called `discard`. **Threads**: used by the thread that borrowed it.
+/// either left the session as it found it, or called `discard`. **Threads**: used by the thread that borrowed it,
+/// except after it was stopped with `resume`.
 class Connection {
 public:
     virtual ~Connection() = default;
@@ -56,6 +58,12 @@ public:
     virtual Replies run_in_transaction(std::span<const SqlStatement> statements, bool /*ends*/, Deadline deadline) {
         return run(statements, deadline);
     }
+    /// True if the statements go on after the deadline of `run`, whose result then says `running`.
+    virtual bool can_resume() const noexcept { return false; }
+    /// Waits longer for those statements, and returns all their replies again. Without a deadline it does not wait, and
+    /// no further statement starts. The host then closes the connection: at once after `discard`, and otherwise when
+    /// its statement has ended.
+    virtual Replies resume(std::optional<Deadline> /*deadline*/) { return {}; }
     /// The session may still hold a transaction or a lock, so the host must close it and not reuse it.
     virtual void discard() noexcept = 0;
 };

@@ -17,6 +17,8 @@ import java.util.regex.Pattern;
 public abstract class SqlHost<C> extends Host {
     private static final int BORROW = 0;
     private static final int RUN = 1;
+    private static final int RESUME = 3;
+    private static final int STILL_RUNNING = 2;
     private static final Purpose[] PURPOSES = Purpose.values();
     private static final Phase[] PHASES = Phase.values();
     /** A URL in an error message may contain a password. */
@@ -39,11 +41,22 @@ public abstract class SqlHost<C> extends Host {
      *
      * @param failure of the next statement, or null
      * @param sent false only if that statement certainly did not reach the server
+     * @param running the next statement has not been answered yet; only for a host that resumes
      */
-    public record Replies(List<Reply> replies, SQLException failure, boolean sent) { }
+    public record Replies(List<Reply> replies, SQLException failure, boolean sent, boolean running) {
+        /** The results of statements that have ended. */
+        public Replies(List<Reply> replies, SQLException failure, boolean sent) {
+            this(replies, failure, sent, false);
+        }
+    }
 
     protected SqlHost() {
-        super("sql");
+        this(false);
+    }
+
+    /** A host that resumes lets its statements go on after the timeout, and overrides {@link #resume}. */
+    protected SqlHost(boolean resumes) {
+        super(resumes ? "resuming-sql" : "sql");
     }
 
     /** Returns a connection in auto-commit mode, or null if all stay in use. */
@@ -57,6 +70,11 @@ public abstract class SqlHost<C> extends Host {
         return run(connection, statements, timeoutMillis);
     }
 
+    /** Waits longer for running statements. With a timeout of 0, no further statement starts. */
+    protected Replies resume(C connection, long timeoutMillis) {
+        throw new UnsupportedOperationException("this host does not resume statements");
+    }
+
     /** Takes a connection back. With {@code discard}, its session must end. */
     protected abstract void giveBack(C connection, boolean discard);
 
@@ -68,6 +86,9 @@ public abstract class SqlHost<C> extends Host {
         }
         if (function == RUN) {
             return pack(runPacked(in));
+        }
+        if (function == RESUME) {
+            return pack(resume(borrowed.get(in.number()), in.number()));
         }
         giveBack(borrowed.remove(in.number()), in.flag());
         return end(new Packer(Long.BYTES), null, false);
@@ -108,7 +129,7 @@ public abstract class SqlHost<C> extends Host {
             reply.rows().forEach(row -> packRow(out, row));
             out.number(reply.changed());
         }
-        return end(out, result.failure(), result.sent());
+        return result.running() ? out.number(STILL_RUNNING).array() : end(out, result.failure(), result.sent());
     }
 
     /** Each value follows its nebis_parameter_type. */

@@ -66,6 +66,7 @@ final class SpringConnections {
         String lock = settings.get("lock.driver");
         if (!hasAddress("lock") && ("redis".equals(lock) || lock == null && !recordsInRedis && !recordsInMemory)) {
             if (redis.borrow("lock") && lock == null) {
+                settings.setAutomaticLock();
                 leaveTransactionsUnlocked();
             }
         }

@@ -5,8 +5,6 @@ import io.nebis.jni.SqlHost;
 import io.nebis.jni.Statement;
 import java.sql.SQLException;
 import java.util.List;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeoutException;
 
 /** Runs the engine's statements with the application's JDBC driver. */
 public final class JdbcHost extends SqlHost<JdbcSession> {
@@ -15,6 +13,7 @@ public final class JdbcHost extends SqlHost<JdbcSession> {
 
     /** Connects on first use. */
     public JdbcHost(Connector connector) {
+        super(true);
         sessions = new JdbcSessions(connector, threads);
     }
 
@@ -30,20 +29,21 @@ public final class JdbcHost extends SqlHost<JdbcSession> {
 
     @Override
     protected Replies run(JdbcSession session, List<Statement> statements, Phase phase, long timeoutMillis) {
-        JdbcRun run = new JdbcRun(session, statements, phase, Math.toIntExact(timeoutMillis));
-        try {
-            return threads.call(run, timeoutMillis);
-        } catch (TimeoutException e) {
-            return run.giveUp("no reply within " + timeoutMillis + " ms");
-        } catch (ExecutionException e) {
-            return run.giveUp("the JDBC driver threw " + e.getCause().getClass().getName());
-        }
+        JdbcRun run = new JdbcRun(session, statements, phase);
+        session.setLastRun(run);
+        run.start(threads);
+        return run.await(timeoutMillis);
+    }
+
+    @Override
+    protected Replies resume(JdbcSession session, long timeoutMillis) {
+        return timeoutMillis == 0 ? session.lastRun().stop() : session.lastRun().await(timeoutMillis);
     }
 
     @Override
     protected void giveBack(JdbcSession session, boolean discard) {
         if (discard) {
-            session.markBroken();
+            session.discard();
         }
         sessions.giveBack(session);
     }

@@ -13,34 +13,85 @@ import java.sql.SQLException;
 import java.sql.Types;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 
-/** Runs a list of statements on one thread, while another thread may give up on it. */
-final class JdbcRun implements Callable<Replies> {
+/**
+ * Runs a list of statements on one thread, while other threads wait for it. A statement has no time limit of its own:
+ * the engine decides whether the server is slow or the connection is dead.
+ */
+final class JdbcRun {
     /** Only MySQL's family has phases, and there the engine's writes return no rows. */
     private static final Pattern MYSQL_WRITE = Pattern.compile("(INSERT|UPDATE|DELETE) ");
 
     private final JdbcSession session;
     private final List<Statement> statements;
     private final Phase phase;
-    private final int timeoutMillis;
-    /** The monitor guards these two. */
+    private final long startedAt = System.nanoTime();
+    /** The monitor guards these two, and changes of the third. */
     private final List<Reply> replies = new ArrayList<>();
     private boolean sent;
+    /** Null while the statements run. */
+    private volatile Replies ended;
 
-    JdbcRun(JdbcSession session, List<Statement> statements, Phase phase, int timeoutMillis) {
+    JdbcRun(JdbcSession session, List<Statement> statements, Phase phase) {
         this.session = session;
         this.statements = statements;
         this.phase = phase;
-        this.timeoutMillis = timeoutMillis;
     }
 
-    @Override
-    public Replies call() {
+    void start(Executor threads) {
+        try {
+            threads.execute(this::run);
+        } catch (RejectedExecutionException e) {
+            end(new SQLException("no thread is free for a statement", "08006"));
+        }
+    }
+
+    /** Returns the results so far. An interrupt does not end the wait, because this thread may serve other callers. */
+    synchronized Replies await(long timeoutMillis) {
+        long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
+        boolean interrupted = false;
+        while (ended == null && deadline - System.nanoTime() > 0) {
+            try {
+                TimeUnit.NANOSECONDS.timedWait(this, deadline - System.nanoTime());
+            } catch (InterruptedException e) {
+                interrupted = true;
+            }
+        }
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
+        if (ended != null) {
+            return ended;
+        }
+        // Only a COMMIT that commits nothing can be left; see JdbcSession.transactionEnded.
+        boolean hasAllReplies = replies.size() == statements.size();
+        if (hasAllReplies) {
+            session.markBroken();
+        }
+        return new Replies(List.copyOf(replies), null, true, !hasAllReplies);
+    }
+
+    /** Returns the results so far. No further statement starts. */
+    synchronized Replies stop() {
+        if (ended == null) {
+            session.markBroken();
+        }
+        return await(0);
+    }
+
+    /** Returns for how long it has been running, or 0 if it has ended. */
+    long runningNanos() {
+        return ended == null ? System.nanoTime() - startedAt : 0;
+    }
+
+    private void run() {
         try {
             requireUsable();
-            Connection connection = session.use(timeoutMillis);
+            Connection connection = session.use(0);
             session.setAutoCommit(phase == Phase.AUTO_COMMIT);
             for (Statement statement : statements) {
                 starting();
@@ -49,19 +100,12 @@ final class JdbcRun implements Callable<Replies> {
             if (phase == Phase.ENDS_TRANSACTION) {
                 session.transactionEnded();
             }
-            return result(null);
+            end(null);
         } catch (SQLException failure) {
-            if (failure.getSQLState() == null || failure.getSQLState().startsWith("08")) {
-                session.markBroken();
-            }
-            return result(failure);
+            end(failure);
+        } catch (RuntimeException | Error e) {
+            end(new SQLException("the JDBC driver threw " + e.getClass().getName(), "08006"));
         }
-    }
-
-    /** Returns the results so far. No further statement starts. */
-    synchronized Replies giveUp(String reason) {
-        session.markBroken();
-        return result(replies.size() == statements.size() ? null : new SQLException(reason, "08006"));
     }
 
     private void requireUsable() throws SQLException {
@@ -80,8 +124,12 @@ final class JdbcRun implements Callable<Replies> {
         sent = false;
     }
 
-    private synchronized Replies result(SQLException failure) {
-        return new Replies(List.copyOf(replies), failure, sent);
+    private synchronized void end(SQLException failure) {
+        if (failure != null && (failure.getSQLState() == null || failure.getSQLState().startsWith("08"))) {
+            session.markBroken();
+        }
+        ended = new Replies(List.copyOf(replies), replies.size() == statements.size() ? null : failure, sent);
+        notifyAll();
     }
 
     private Reply execute(Connection connection, Statement statement) throws SQLException {

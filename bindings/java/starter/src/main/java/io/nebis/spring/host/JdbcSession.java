@@ -13,6 +13,7 @@ final class JdbcSession {
     private static final Logger LOG = LoggerFactory.getLogger(JdbcSession.class);
     private static final int CHECK_SECONDS = 2;
     private static final int UNSUPPORTED = -1;
+    private static final long MAX_CLOSE_DELAY_MILLIS = TimeUnit.HOURS.toMillis(1);
     private static final long TELL_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final Connection connection;
@@ -23,7 +24,9 @@ final class JdbcSession {
     private volatile long usedAt = openedAt;
     private volatile long toldAt = openedAt;
     private volatile boolean broken;
+    private volatile boolean discarded;
     private volatile boolean autoCommitsNow;
+    private volatile JdbcRun lastRun;
 
     private interface Step {
         void run() throws SQLException;
@@ -56,7 +59,7 @@ final class JdbcSession {
         }
     }
 
-    /** Returns the connection. It waits this long for each reply, if its driver supports that. */
+    /** Returns the connection. It waits this long for each reply, if its driver supports that; with 0, indefinitely. */
     Connection use(int timeoutMillis) throws SQLException {
         if (networkTimeout != UNSUPPORTED) {
             connection.setNetworkTimeout(Runnable::run, timeoutMillis);
@@ -112,6 +115,26 @@ final class JdbcSession {
         broken = true;
     }
 
+    /** The session is closed even while a statement runs. */
+    void discard() {
+        discarded = true;
+        markBroken();
+    }
+
+    JdbcRun lastRun() {
+        return lastRun;
+    }
+
+    void setLastRun(JdbcRun run) {
+        lastRun = run;
+    }
+
+    /** Returns for how long its statements have been running, or 0. */
+    long runningNanos() {
+        JdbcRun run = lastRun;
+        return run == null ? 0 : run.runningNanos();
+    }
+
     /** Marks the session as broken unless the server responds. */
     void check() {
         attempt(() -> {
@@ -123,6 +146,10 @@ final class JdbcSession {
 
     /** A pool gets the connection back either as it was, or disconnected. */
     void close() {
+        // MariaDB's driver aborts with a KILL, which would cancel a commit that waits for a replica.
+        if (!discarded && lastRun != null) {
+            lastRun.await(MAX_CLOSE_DELAY_MILLIS);
+        }
         if (!broken) {
             attempt(() -> {
                 use(CHECK_SECONDS * 1000);
@@ -140,7 +167,8 @@ final class JdbcSession {
         // A pool that has taken the connection back may have lent it again.
         if (!connection.isClosed()) {
             attempt(() -> connection.abort(Runnable::run));
-            attempt(() -> connection.unwrap(Connection.class).close());  // H2 and Druid do not implement abort
+            attempt(() -> connection.unwrap(Connection.class).abort(Runnable::run));  // Druid does not pass it on
+            attempt(() -> connection.unwrap(Connection.class).close());  // H2 does not implement abort
             connection.createStatement().close();  // the failure makes the pool evict the connection
         }
     }

@@ -36,6 +36,9 @@ final class JdbcSessions {
     private static final long SLOW_CONNECT = TimeUnit.SECONDS.toNanos(2);
     /** While maintenance waits for a full pool, it occupies an engine thread that a renewal may need. */
     private static final long MAX_MAINTENANCE_WAIT = TimeUnit.SECONDS.toNanos(1);
+    /** A little later, the engine asks the server on another connection what it is doing. */
+    private static final long SLOW_STATEMENT = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final long STALL = TimeUnit.SECONDS.toNanos(2);
     private static final long MAX_CLOSE_WAIT = TimeUnit.SECONDS.toNanos(2);
 
     private final Connector connector;
@@ -147,7 +150,7 @@ final class JdbcSessions {
         for (int i = 0; i < held.size() && waiting.isEmpty() && usableForRequests() > 1; i++) {
             JdbcSession session = held.get(i);
             if (idle.contains(session)
-                    && (connector.pooled() || isReplaced(session) || session.idleNanos() > CLOSE_AFTER_IDLE)) {
+                    && (returnsIdle() || isReplaced(session) || session.idleNanos() > CLOSE_AFTER_IDLE)) {
                 drop(session);
             }
         }
@@ -178,8 +181,30 @@ final class JdbcSessions {
         return held.get(held.size() - 1);
     }
 
+    private boolean hasStatementOlderThan(long nanos) {
+        for (JdbcSession session : held) {
+            if (session.runningNanos() > nanos) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** A slow server soon exhausts the application's pool, and the engine needs a spare connection to watch it. */
+    private boolean returnsIdle() {
+        return connector.pooled() && !hasStatementOlderThan(SLOW_STATEMENT);
+    }
+
     private boolean isOld(JdbcSession session) {
-        return session.ageNanos() > connector.lifetime().toNanos() || !Objects.equals(session.user(), user);
+        if (!Objects.equals(session.user(), user)) {
+            return true;
+        }
+        if (connector.pooled()) {
+            return session.ageNanos() > connector.lifetime().toNanos() && returnsIdle();
+        }
+        // An old primary may still answer after a switchover, so the spare must be a new connection.
+        return session.ageNanos() > connector.lifetime().toNanos()
+                || session.ageNanos() > STALL && hasStatementOlderThan(STALL);
     }
 
     private boolean isReplaced(JdbcSession session) {

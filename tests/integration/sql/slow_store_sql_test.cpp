@@ -1,0 +1,249 @@
+// SPDX-License-Identifier: Apache-2.0
+// A primary whose commits wait for a standby that is paused.
+#include "../../unit/runtime/log_lines.hpp"
+#include "faultproxy/fault_proxy.hpp"
+#include "nebis/health.hpp"
+#include "nebis/nebis.hpp"
+#include "on_sql.hpp"
+#include "support/eventually.hpp"
+#include "support/order_request.hpp"
+
+#include <gmock/gmock.h>
+
+#include <atomic>
+#include <future>
+#include <map>
+#include <thread>
+#include <vector>
+
+namespace nebis::test {
+namespace {
+
+using std::chrono::milliseconds;
+using std::chrono::seconds;
+using testing::HasSubstr;
+
+class SlowSqlStore : public testing::TestWithParam<const char*> {
+protected:
+    /// Twice the three that the manual names for an instance.
+    static constexpr int max_sessions = 6;
+
+    void TearDown() override { end_stall(); }
+
+    static SqlServer& database() {
+        static std::map<std::string, std::unique_ptr<SqlServer>> servers;
+        auto& server = servers[GetParam()];
+        if (!server) server = SqlServer::start_replicated(GetParam());
+        return *server;
+    }
+    static std::string standby() { return std::string(GetParam()) + "-replicated-replica"; }
+
+    void open(const std::string& settings = {}, const SqlOptions& options = {}) {
+        ASSERT_TRUE(eventually([this] { return sessions() == 0; })) << "an earlier test has left sessions";
+        pool_ = database().database(options);
+        Engine::Parts parts;
+        parts.store = pool_.store(table_);
+        parts.configuration = "nebis: {idempotent: {local-cache-millis: 0, " + settings + "}}";
+        parts.options.use_environment = false;
+        parts.log = log_.sink();
+        engine_ = std::make_unique<Engine>(Engine::make(std::move(parts)).value());
+        order_ = std::make_unique<Operation>(
+            engine_->operation({.operation = "order", .key = header("Idempotency-Key")}).value());
+    }
+
+    void stall() {
+        database().server().pause(standby());
+        stalled_ = true;
+    }
+    void end_stall() {
+        if (std::exchange(stalled_, false)) database().server().resume(standby());
+    }
+
+    Handler counting() {
+        return {[this](const Request&, Execution&) { return ++runs_, made; }};
+    }
+    std::future<Answer> send(const std::string& key) { return send(key, *order_, counting()); }
+    std::future<Answer> send(const std::string& key, const Operation& operation, const Handler& handler) {
+        return std::async(std::launch::async, [this, key, operation, handler] {
+            return engine_->run(operation, order_request(key), handler);
+        });
+    }
+
+    int number(const std::string& sql) const { return std::stoi(admin_->run(sql)); }
+    int sessions() const {
+        return number(database().either("SELECT count(*) FROM pg_stat_activity WHERE usename = 'app'",
+                                        "SELECT count(*) FROM information_schema.processlist WHERE user = 'nebis'"));
+    }
+    int open_records() const { return number("SELECT count(*) FROM " + table_ + " WHERE status IN (0, 4)"); }
+    /// Returns the most sessions that were seen until a commit had waited that long.
+    int most_sessions_until_a_commit_has_waited(seconds time) const {
+        const std::string age = std::to_string(time.count());
+        const std::string old_commits = database().either(
+            "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'SyncRep' AND query_start < now() - interval '" +
+                age + " s'",
+            "SELECT count(*) FROM information_schema.processlist WHERE user = 'nebis' AND command = 'Query' AND time "
+            ">= " +
+                age);
+        int most = 0;
+        EXPECT_TRUE(eventually([&] {
+            most = std::max(most, sessions());
+            return number(old_commits) > 0;
+        })) << "the commit was canceled";
+        return most;
+    }
+    static bool is_waiting(const std::future<Answer>& answer) {
+        return answer.wait_for(seconds(0)) != std::future_status::ready;
+    }
+
+    const std::string table_ = RecordTable::fresh_name();
+    const std::unique_ptr<SqlSession> admin_ = database().session();
+    testkit::LogLines log_;
+    SqlDatabase pool_;
+    std::atomic<int> runs_{0};
+    std::unique_ptr<Engine> engine_;
+    std::unique_ptr<Operation> order_;
+    bool stalled_ = false;
+};
+
+TEST_P(SlowSqlStore, requests_wait_for_a_stall_that_outlasts_their_lease_and_the_statement_timeout) {
+    open("lock-expire-millis: 6000");
+    stall();
+    std::vector<std::future<Answer>> answers;
+    answers.push_back(send("key-0"));
+    most_sessions_until_a_commit_has_waited(seconds(1));
+    auto duplicate = send("key-0");
+    for (int i = 1; i < 20; ++i) answers.push_back(send("key-" + std::to_string(i)));
+    EXPECT_LE(most_sessions_until_a_commit_has_waited(seconds(7)), max_sessions);
+    EXPECT_TRUE(std::ranges::all_of(answers, is_waiting));
+    EXPECT_EQ(runs_, 0) << "no claim is on the standby yet";
+    EXPECT_TRUE(health_of(*engine_).ready);
+    end_stall();
+
+    for (auto& answer : answers) EXPECT_EQ(answer.get().outcome, Outcome::fresh);
+    EXPECT_THAT(duplicate.get().outcome, testing::AnyOf(Outcome::replayed, Outcome::in_progress));
+    EXPECT_EQ(runs_, 20);
+    EXPECT_TRUE(eventually([&] { return open_records() == 0; }));
+    EXPECT_THAT(log_.text(), HasSubstr(database().either("synchronous standby", "semi-synchronous replica")));
+    EXPECT_THAT(log_.text(), testing::Not(HasSubstr("is unavailable")));
+}
+
+TEST_P(SlowSqlStore, a_finished_handler_is_answered_during_the_stall_and_recorded_after_it) {
+    open();
+    const Handler stalling([&](const Request&, Execution&) { return stall(), made; });
+    const Answer answer = send("key", *order_, stalling).get();
+    EXPECT_EQ(answer.outcome, Outcome::fresh);
+    EXPECT_FALSE(answer.recorded);
+    end_stall();
+    EXPECT_TRUE(eventually([&] { return send("key").get().outcome == Outcome::replayed; }));
+    EXPECT_EQ(runs_, 0);
+}
+
+TEST_P(SlowSqlStore, with_a_budget_requests_are_refused_but_open_no_further_sessions_and_hold_no_key) {
+    open("budget-millis: 400");
+    stall();
+    int most = 0, sent = 0;
+    const auto refuse_one = [&] {
+        const Answer answer = send("key-" + std::to_string(sent++)).get();
+        EXPECT_THAT(answer.outcome, testing::AnyOf(Outcome::unavailable, Outcome::in_progress));
+        most = std::max(most, sessions());
+    };
+    EXPECT_TRUE(eventually([&] { return refuse_one(), sent >= 12 && !health_of(*engine_).ready; }));
+    EXPECT_LE(most, max_sessions);
+    EXPECT_EQ(runs_, 0);
+    end_stall();
+
+    EXPECT_TRUE(eventually([&] { return health_of(*engine_).ready; }));
+    for (int i = 0; i < sent; ++i)
+        EXPECT_TRUE(eventually([&] { return send("key-" + std::to_string(i)).get().outcome == Outcome::fresh; })) << i;
+    EXPECT_EQ(runs_, sent);
+}
+
+TEST_P(SlowSqlStore, a_shutdown_waits_for_claims_whose_callers_have_left_and_gives_them_back) {
+    open("budget-millis: 1000");
+    ASSERT_TRUE(eventually([&] { return send("first").get().outcome == Outcome::replayed; }));
+    stall();
+    EXPECT_NE(send("key").get().outcome, Outcome::fresh);
+    auto drained = std::async(std::launch::async, [&] { return engine_->drain(seconds(60)); });
+    most_sessions_until_a_commit_has_waited(seconds(4));
+    EXPECT_NE(drained.wait_for(seconds(0)), std::future_status::ready);
+    end_stall();
+    EXPECT_TRUE(drained.get());
+    EXPECT_EQ(number("SELECT count(*) FROM " + table_ + " WHERE status = 2"), 1);
+    EXPECT_EQ(open_records(), 0);
+}
+
+TEST_P(SlowSqlStore, a_shutdown_gives_back_the_claims_that_are_still_waited_for) {
+    open();
+    stall();
+    auto answer = send("key");
+    most_sessions_until_a_commit_has_waited(seconds(3));
+    EXPECT_FALSE(engine_->drain(milliseconds(0)));
+    end_stall();
+    EXPECT_TRUE(engine_->drain(seconds(60)));
+    EXPECT_EQ(answer.get().outcome, Outcome::unavailable);
+    EXPECT_EQ(runs_, 0);
+    EXPECT_EQ(open_records(), 0);
+}
+
+TEST_P(SlowSqlStore, atomic_handlers_wait_for_their_commits_and_for_the_pool) {
+    open({}, {.connections = 2});
+    const Operation inside =
+        engine_
+            ->operation(
+                {.operation = "inside", .key = header("Idempotency-Key"), .mode = Mode::atomic, .claim = Claim::inside})
+            .value();
+    const Handler body =
+        Handler::atomic(pool_.runner, [&](const Request&, void*, Execution&) { return ++runs_, made; });
+    stall();
+    std::vector<std::future<Answer>> answers;
+    for (int i = 0; i < 2; ++i) answers.push_back(send("key-" + std::to_string(i), inside, body));
+    most_sessions_until_a_commit_has_waited(seconds(1));
+    for (int i = 2; i < 5; ++i) answers.push_back(send("key-" + std::to_string(i), inside, body));
+    most_sessions_until_a_commit_has_waited(seconds(6));
+    EXPECT_TRUE(std::ranges::all_of(answers, is_waiting));
+    end_stall();
+    for (auto& answer : answers) EXPECT_EQ(answer.get().outcome, Outcome::fresh);
+    EXPECT_EQ(runs_, 5);
+}
+
+TEST_P(SlowSqlStore, a_silent_connection_to_a_living_server_is_replaced) {
+    faultproxy::FaultProxy proxy(database().server().port());
+    open("scheduler-enabled: false", {.address = proxy.address()});
+    ASSERT_EQ(send("first").get().outcome, Outcome::fresh);
+    proxy.lose_next_reply(faultproxy::After::keep);
+    EXPECT_EQ(send("key").get().outcome, Outcome::fresh) << "it would be refused after the longest wait";
+    EXPECT_EQ(proxy.counts().lost_replies, 1U);
+    EXPECT_THAT(log_.text(), testing::Not(HasSubstr("the store is slow")));
+    EXPECT_EQ(runs_, 2);
+    order_.reset();
+    engine_.reset();
+}
+
+TEST_P(SlowSqlStore, the_log_names_the_transaction_of_a_lost_client_that_locks_a_record) {
+    open("on-unknown: retry, lock-expire-millis: 2000, scheduler-enabled: false");
+    ASSERT_EQ(send("key").get().outcome, Outcome::fresh);
+    admin_->run("UPDATE " + table_ + " SET status = 0, lease_expire_time = 1");
+    const auto lost = database().session();
+    const std::string process = lost->run(database().either("SELECT pg_backend_pid()", "SELECT CONNECTION_ID()"));
+    lost->run("BEGIN");
+    lost->run("UPDATE " + table_ + " SET status = 1");
+    const auto logs = [&](const std::string& text) {
+        return eventually([&] { return send("key").get().outcome == Outcome::in_progress && log_.hold(text); });
+    };
+    if (database().is_postgres()) {
+        admin_->run("GRANT pg_read_all_stats TO app");  // the lost client has another login
+    } else {
+        EXPECT_TRUE(logs("information_schema.innodb_trx")) << "without the privilege, it says where to look";
+        admin_->run("GRANT PROCESS ON *.* TO nebis");
+    }
+    const std::string remedy = database().either("SELECT pg_terminate_backend(" + process + ")", "KILL " + process);
+    ASSERT_TRUE(logs(remedy)) << log_.text();
+    admin_->run(database().either("REVOKE pg_read_all_stats FROM app", "REVOKE PROCESS ON *.* FROM nebis"));
+    admin_->run(remedy);
+    EXPECT_TRUE(eventually([&] { return send("key").get().outcome == Outcome::fresh; }));
+}
+
+NEBIS_ON_SQL(SlowSqlStore);
+
+}  // namespace
+}  // namespace nebis::test
