@@ -39,6 +39,7 @@ public final class NebisSettings {
     private final Map<String, String> hostLocations = new HashMap<>();
     private final List<Predicate<NativeException>> fallbacks = new ArrayList<>();
     private final Map<String, FollowedLogin> logins = new HashMap<>();
+    private boolean automaticLock;
 
     private record FollowedLogin(List<String> connection, LoginFollower.Source source) { }
 
@@ -102,6 +103,15 @@ public final class NebisSettings {
     /** Names the database of such a section as {@code NativeRules.location} does; empty if it is not known. */
     public String hostLocation(String section) {
         return hostLocations.getOrDefault(section, "");
+    }
+
+    /** True if the application's Redis is the lock service although no setting asks for it. */
+    boolean hasAutomaticLock() {
+        return automaticLock;
+    }
+
+    void setAutomaticLock() {
+        automaticLock = true;
     }
 
     void setHostLocation(String section, String location) {

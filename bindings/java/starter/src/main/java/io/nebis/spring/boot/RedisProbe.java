@@ -5,8 +5,8 @@ import io.nebis.jni.NativeEngine;
 import io.nebis.jni.NativeException;
 
 /**
- * Stops the start if the lock service's Redis accepts no connection. The engine only warns about that, and about every
- * other fault of a lock service.
+ * Stops the start if a Redis that the user has chosen as the lock service accepts no connection. The engine only warns
+ * about that, and about every other fault of a lock service.
  */
 final class RedisProbe {
     private static final long PAUSE_MILLIS = 200;
@@ -15,7 +15,8 @@ final class RedisProbe {
 
     /** Waits as long as the engine waits for a store. With an explicit {@code fail-open: true}, it does nothing. */
     static void check(NativeEngine engine, NebisSettings settings) {
-        if (String.valueOf(settings.get("fail-open")).matches("(?i)true|yes|on")) {
+        String failOpen = settings.get("fail-open");
+        if (failOpen == null ? settings.hasAutomaticLock() : failOpen.matches("(?i)true|yes|on")) {
             return;
         }
         long deadline = System.nanoTime() + settings.limit("limits.start-timeout-millis").toNanos();

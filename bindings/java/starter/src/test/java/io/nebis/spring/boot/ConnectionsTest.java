@@ -195,9 +195,17 @@ class ConnectionsTest {
                     "spring.datasource.url=jdbc:mysql://" + address + "/app")))
                     .contains("cannot be reached", "the URL of spring.datasource");
             String redis = "spring.data.redis.url=redis://:hunter2@" + address;
-            assertThat(Applications.failure(Applications.builder().properties(QUICK, Applications.MEMORY, redis)))
-                    .contains(address, "spring.data.redis", "fail-open=true").doesNotContain("hunter2");
-            try (var context = Applications.start(Applications.MEMORY, redis, "nebis.idempotent.fail-open=true")) {
+            String chosen = "nebis.idempotent.lock.driver=redis";
+            for (String needsRedis : List.of(chosen, "nebis.idempotent.fail-open=false")) {
+                assertThat(Applications.failure(
+                        Applications.builder().properties(QUICK, Applications.MEMORY, redis, needsRedis)))
+                        .contains(address, "spring.data.redis", "fail-open=true").doesNotContain("hunter2");
+            }
+            try (var context =
+                    Applications.start(Applications.MEMORY, redis, chosen, "nebis.idempotent.fail-open=true")) {
+                assertThat(context.getBean(Applications.Payments.class).pay("a")).isEqualTo(1);
+            }
+            try (var context = Applications.start(Applications.MEMORY, redis)) {
                 assertThat(context.getBean(Applications.Payments.class).pay("a")).isEqualTo(1);
             }
         }
