@@ -171,6 +171,15 @@ groups:
           summary: "{{ $labels.store }} is unavailable"
           description: Requests get 503, unless it is a lock service with fail-open.
           runbook_url: docs/operate/troubleshoot.md#every-request-gets-503
+      # A read-only, full or stalled store refuses requests while its circuit breaker stays closed.
+      - alert: NebisRequestsRefused
+        expr: sum by (job, operation) (increase(nebis_requests_total{outcome="unavailable"}[2m])) > 0
+        for: 3m
+        labels: {severity: page}
+        annotations:
+          summary: "Requests to {{ $labels.operation }} are refused with 503"
+          description: Nebis cannot record them, so it does not run them. Its log has the cause.
+          runbook_url: docs/operate/troubleshoot.md#every-request-gets-503
       - alert: NebisOverloaded
         expr: sum by (job, store) (increase(nebis_overloaded_total[5m])) > 0
         for: 5m

@@ -190,6 +190,17 @@ tests:
         expr: *firing
         exp_samples: [{labels: '{alertname="NebisBackendUnavailable"}', value: 1}]
 
+  - name: NebisRequestsRefused
+    interval: 1m
+    input_series:
+      - {series: 'nebis_requests_total{operation="pay", outcome="unavailable"}', values: 0x4 9x14 19+10x20}
+      - {series: 'nebis_breaker_state{store="primary"}', values: 0x40}
+    promql_expr_test:
+      - {eval_time: 8m, exp_samples: [], expr: *firing }
+      - eval_time: 25m
+        expr: *firing
+        exp_samples: [{labels: '{alertname="NebisRequestsRefused"}', value: 1}]
+
   - name: NebisOverloaded
     interval: 1m
     input_series:
