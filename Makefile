@@ -117,9 +117,9 @@ run-drogon:  ## Run two Drogon order services on PostgreSQL and Redis, and kill 
 	$(call BUILD,$(PRESET)) --target drogon_orders
 	examples/drogon/run build/$(PRESET)/bin/drogon_orders $(ARGS)
 
-run-spring:  ## Run the Spring Boot services while killing them (ARGS=orders, hosts, chain, checkout, rpc or seata: only that scene)
+run-spring:  ## Run the Spring Boot services while killing them (ARGS=orders, hosts, chain, checkout, rpc, seata, slow or slow-gateway: only that scene)
 	@tools/deps scenes
-	$(call BUILD,$(PRESET)) --target nebis nebis_jni
+	$(call BUILD,$(PRESET)) --target nebis nebis_jni nebis-faultproxy
 	tools/maven compile
 	examples/spring/scenes/run --library build/$(PRESET)/lib/libnebis_jni.so --nebis build/$(PRESET)/bin/nebis $(ARGS)
 
@@ -304,6 +304,12 @@ bench-adapters: deps  ## Measure each adapter's throughput with and without Nebi
 bench-spring: deps  ## Compare the Spring Boot starter with a hand-written aspect (ARGS='--only mariadb --rounds 3')
 	$(call BUILD,release) --target nebis_jni
 	bench/run spring --json build/bench-spring.json $(ARGS)
+
+bench-slow-commits:  ## Measure a Spring method with and without Nebis while commits take 50 ms and 1 s
+	@tools/deps scenes
+	$(call BUILD,$(PRESET)) --target nebis_jni nebis-faultproxy
+	tools/maven compile
+	bench/spring/slow-commits build/$(PRESET)
 
 bench-figures:  ## Measure the figures of docs/performance.md and write them into it (ARGS=spring: only that part)
 	@tools/deps bench

@@ -100,7 +100,7 @@ nebis_script_test(spring.bridge_redis_groups COMMAND bridge_conformance_test LAB
                 "NEBIS_BRIDGE_SERVERS=lettuce:redis-sentinel lettuce:redis-cluster jedis:redis jedis:redis-sentinel jedis:redis-cluster")
 set_tests_properties(spring.bridge_redis_groups PROPERTIES FIXTURES_REQUIRED java)
 
-foreach(scene IN ITEMS orders hosts checkout chain rpc seata)
+foreach(scene IN ITEMS orders hosts checkout slow slow-gateway chain rpc seata)
     set(tier 2)
     if(scene MATCHES "chain|rpc|seata")  # in tier 2, JUnit tests cover Spring Cloud, gRPC, Dubbo and Seata
         set(tier 3)
@@ -108,7 +108,7 @@ foreach(scene IN ITEMS orders hosts checkout chain rpc seata)
     nebis_script_test(spring.${scene}
         COMMAND "${Nebis_SOURCE_DIR}/examples/spring/scenes/run" ${scene} --short --library $<TARGET_FILE:nebis_jni>
                 --nebis $<TARGET_FILE:nebis> --logs "${CMAKE_CURRENT_BINARY_DIR}/${scene}"
-        LABELS integration TIMEOUT 900 PROCESSORS 2 TIER ${tier})
+        NEEDS nebis-faultproxy LABELS integration TIMEOUT 900 PROCESSORS 2 TIER ${tier})
     # Each scene starts several JVMs at once, so they take turns.
     set_tests_properties(spring.${scene} PROPERTIES FIXTURES_REQUIRED java RESOURCE_LOCK scene)
 endforeach()

@@ -34,6 +34,10 @@ class Options:
     logs: Path
     short: bool
 
+    @property
+    def proxy(self) -> Path:
+        return self.nebis.with_name("nebis-faultproxy")
+
 
 def expect(condition: bool, failure: str) -> None:
     if not condition:
