@@ -83,6 +83,7 @@ nav:
   - Operate:
       - docs/operate/deploy.md
       - docs/operate/monitor.md
+      - docs/operate/slow-store.md
       - docs/operate/troubleshoot.md
       - docs/operate/dashboard.md
       - docs/operate/records.md
