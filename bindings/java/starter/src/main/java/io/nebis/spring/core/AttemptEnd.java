@@ -5,26 +5,26 @@ import io.nebis.jni.Result;
 import io.nebis.spring.rules.Facts;
 import io.nebis.spring.rules.Facts.Circumstance;
 import io.nebis.spring.rules.Facts.TransactionEnd;
+import java.util.Objects;
 
 /**
  * What a method has returned or thrown, before it is decided what that means for the record.
  *
- * @param facts null if there is nothing to decide
  * @param encoded the value or the exception
  */
 public record AttemptEnd(Facts facts, Result encoded) {
-    /** Returns an end whose result is certain. */
-    public static AttemptEnd of(Result result) {
-        return new AttemptEnd(null, result);
+    /** No end is decided without the rules. */
+    public AttemptEnd {
+        Objects.requireNonNull(facts, "facts");
     }
 
     /** Adds how the method's transaction has ended. */
     public AttemptEnd after(TransactionEnd transaction) {
-        return facts == null ? this : new AttemptEnd(facts.after(transaction), encoded);
+        return new AttemptEnd(facts.after(transaction), encoded);
     }
 
     /** Adds or removes a circumstance that only the plan knows. */
     public AttemptEnd with(Circumstance circumstance, boolean holds) {
-        return facts == null ? this : new AttemptEnd(facts.with(circumstance, holds), encoded);
+        return new AttemptEnd(facts.with(circumstance, holds), encoded);
     }
 }

@@ -234,16 +234,22 @@ final class AttemptResults {
 
     /** Advice, such as an open circuit breaker, has answered with the exception or, if that is null, with the value. */
     AttemptEnd notStarted(Object value, Throwable failure) {
-        return AttemptEnd.of(stepCall != null && failure != null
+        return evident(Circumstance.NOT_STARTED, stepCall != null && failure != null
                 ? new Result(Certainty.NOT_EXECUTED, method.exceptions().encode(failure), false,
                         FailureClassifier.typeNames(failure))
                 : carrying(Result.failed(Certainty.NOT_EXECUTED, "the method was not called"), () -> success(value)));
     }
 
+    /** Describes an end that this circumstance decides alone. */
+    AttemptEnd evident(Circumstance circumstance, Result encoded) {
+        Exit exit = encoded.certainty() == Certainty.DONE ? Exit.OTHER_VALUE : Exit.EXCEPTION;
+        return end(exit, Choice.NONE, encoded, all -> Verdict.always(Certainty.UNKNOWN)).with(circumstance, true);
+    }
+
     /** Returns whether it matters if the attempt has written. A step also tells its request if it has not. */
     boolean dependsOnWrites(AttemptEnd end) {
         Facts facts = end.facts();
-        return facts != null
+        return !AttemptRules.isEvident(facts)
                 && (rules.dependsOnWrites(facts) || facts.contract() == Contract.DATABASE_STEP && facts.keepsValue());
     }
 
@@ -252,7 +258,7 @@ final class AttemptResults {
         if (dependsOnWrites(end)) {
             writes.resolve();
         }
-        DecidedEnd decided = end.facts() == null ? DecidedEnd.of(end.encoded()) : encode(end, decideNow(end.facts()));
+        DecidedEnd decided = encode(end, decideNow(end.facts()));
         if (decided.action() == Action.REPORT_COMMIT) {
             method.warnings().hidesFailure(thrown);
         }
@@ -264,7 +270,7 @@ final class AttemptResults {
 
     /** Decides for these writes, whatever the attempt's own watch has seen. */
     DecidedEnd decide(AttemptEnd end, Writes known) {
-        return end.facts() == null ? DecidedEnd.of(end.encoded()) : encode(end, rules.decide(end.facts(), known));
+        return encode(end, rules.decide(end.facts(), known));
     }
 
     /** Another thread may have started the effect since the method ended. */
@@ -300,6 +306,9 @@ final class AttemptResults {
 
     private Result resultOf(AttemptEnd end, Decision decision) {
         Certainty certainty = decision.certainty();
+        if (decision.reason() == Reason.EVIDENT) {
+            return end.encoded().with(certainty);
+        }
         TransactionEnd transaction = end.facts().transaction();
         if (transaction == TransactionEnd.UNDECIDED && decision.reason() != Reason.DECLARATION) {
             return failed(certainty, "it is not known whether the transaction committed");

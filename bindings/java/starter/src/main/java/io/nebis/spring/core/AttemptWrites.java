@@ -54,7 +54,7 @@ final class AttemptWrites {
         Writes writes = current();
         Facts facts = withProgress(ofExit, writes);
         Decision decision = rules.decide(facts, writes);
-        if (watch != null) {
+        if (watch != null && decision.reason() != Reason.EVIDENT) {
             method.warnings().examine(facts, decision, watch);
         }
         if (decision.reason() == Reason.DOUBTFUL_WRITE) {

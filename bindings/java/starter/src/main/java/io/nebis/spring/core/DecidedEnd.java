@@ -5,8 +5,4 @@ import io.nebis.jni.Result;
 import io.nebis.spring.rules.Decision.Action;
 
 /** What a plan must do with its attempt's key, and the result for the engine. */
-public record DecidedEnd(Action action, Result result) {
-    static DecidedEnd of(Result certain) {
-        return new DecidedEnd(Action.of(certain.certainty()), certain);
-    }
-}
+public record DecidedEnd(Action action, Result result) { }

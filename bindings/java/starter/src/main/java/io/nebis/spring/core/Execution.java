@@ -6,6 +6,7 @@ import io.nebis.jni.Result;
 import io.nebis.spring.effects.Effects;
 import io.nebis.spring.effects.Writes;
 import io.nebis.spring.method.IdempotentMethod;
+import io.nebis.spring.rules.Facts.Circumstance;
 import io.nebis.spring.rules.Facts.TransactionEnd;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -40,6 +41,9 @@ public interface Execution {
 
     /** Describes a value whose transaction was to commit the record, and was rolled back. */
     AttemptEnd rolledBack(Object value);
+
+    /** Describes an end that this circumstance decides alone. */
+    AttemptEnd evident(Circumstance circumstance, Result encoded);
 
     /** Returns whether a value may be final although the attempt has written nothing. */
     boolean maySucceed(Object value);

@@ -16,6 +16,7 @@ import io.nebis.spring.effects.ReactiveEffects;
 import io.nebis.spring.effects.Writes;
 import io.nebis.spring.reactive.ReactiveTransactions;
 import io.nebis.spring.rules.AttemptRules;
+import io.nebis.spring.rules.Facts.Circumstance;
 import io.nebis.spring.rules.Facts.TransactionEnd;
 import io.nebis.spring.steps.StepCall;
 import io.nebis.spring.support.ReactiveAttempt;
@@ -247,7 +248,8 @@ final class MonoAttempt implements AttemptContext, ReactiveAttempt {
             return results.notStarted(value, failure);
         }
         if (running.get() > 0) {
-            return AttemptEnd.of(Result.failed(Certainty.UNKNOWN, "advice has cancelled the Mono"));
+            return results.evident(Circumstance.CANCELLED,
+                    Result.failed(Certainty.UNKNOWN, "advice has cancelled the Mono"));
         }
         boolean succeedsWithoutWrites = failure == null && effects.writes() == Writes.NONE && results.maySucceed(value);
         TransactionEnd end = AttemptRules.transactionEnd(transaction.getNow(Ending.UNDECIDED),

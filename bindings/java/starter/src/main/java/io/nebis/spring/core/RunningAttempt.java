@@ -12,6 +12,8 @@ import io.nebis.spring.effects.Writes;
 import io.nebis.spring.method.IdempotentMethod;
 import io.nebis.spring.rpc.EntryPoint;
 import io.nebis.spring.rpc.EntryPoint.ReportedFailure;
+import io.nebis.spring.rules.Facts;
+import io.nebis.spring.rules.Facts.Circumstance;
 import io.nebis.spring.rules.Facts.TransactionEnd;
 import io.nebis.spring.steps.StepCall;
 import io.nebis.spring.support.CurrentAttempt;
@@ -30,7 +32,9 @@ import org.springframework.aop.ProxyMethodInvocation;
 final class RunningAttempt implements Execution, AttemptContext {
     private static final String ATTRIBUTE = RunningAttempt.class.getName();
     /** Stands for a controller's response until Spring has rendered it. */
-    private static final AttemptEnd NOT_RENDERED = AttemptEnd.of(Result.doneNotStored());
+    private static final AttemptEnd NOT_RENDERED = new AttemptEnd(new Facts(Facts.Contract.EXTERNAL,
+            Facts.Exit.OTHER_VALUE, Facts.Declaration.NONE, TransactionEnd.COMMITTED, false, null)
+            .with(Circumstance.UNEXAMINED_VALUE, true), Result.doneNotStored());
 
     /** Ends the call of a future that is dropped without being completed. Its thread starts with the first future. */
     private static final class Abandoned {
@@ -172,7 +176,7 @@ final class RunningAttempt implements Execution, AttemptContext {
         }
         if (value == EntryPoint.Reply.PENDING) {
             method.warnings().repliesLate();
-            return AttemptEnd.of(Result.doneNotStored());
+            return evident(Circumstance.UNEXAMINED_VALUE, Result.doneNotStored());
         }
         return giveUpUnlessStarted() ? results.notStarted(value, null) : results.ofValue(value, success(value));
     }
@@ -212,6 +216,11 @@ final class RunningAttempt implements Execution, AttemptContext {
         }
         return giveUpUnlessStarted() ? results.notStarted(value, null)
                 : results.ofUndoneValue(value, TransactionEnd.ATOMIC_ROLLBACK);
+    }
+
+    @Override
+    public AttemptEnd evident(Circumstance circumstance, Result encoded) {
+        return results.evident(circumstance, encoded);
     }
 
     @Override

@@ -13,7 +13,20 @@ import java.util.Objects;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** Watches what one attempt writes to the application's databases, including the attempts nested in it. */
+/**
+ * Watches what one attempt writes to the application's databases, including the attempts nested in it. These hold:
+ *
+ * <ul>
+ * <li>Each certain {@link Write} counts as open in its attempt and all its callers until it ends, which it does once.
+ * <li>What is known to have committed stays so. Only the record's mark can remove the doubt about a commit.
+ * <li>No write becomes durable before the marks of the attempts for which it is an effect.
+ * <li>{@link #writes} is NONE only if no write has committed, is in doubt, or can still commit.
+ * </ul>
+ *
+ * <p>A transaction may end on another thread, after the method. So the monitor guards {@code transactions},
+ * {@code doubts} and the fields that are not volatile. It also guards the writing of {@code committed} and
+ * {@code lacksMark}. The thread that runs the method writes the other volatile fields, and any thread may read them.
+ */
 public final class Effects implements WriteWatch {
     private static final ThreadLocal<Effects> CURRENT = new ThreadLocal<>();
 

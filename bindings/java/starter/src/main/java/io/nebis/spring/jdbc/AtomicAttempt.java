@@ -71,7 +71,8 @@ final class AtomicAttempt {
                 separate.attempt().endWithFailure(failure);
                 throw failure;
             }
-            end(() -> state.failure() != null ? AttemptEnd.of(rolledBack()) : execution.failure(failure));
+            end(() -> state.failure() == null ? execution.failure(failure)
+                    : execution.evident(Circumstance.RECORD_NOT_WRITTEN, rolledBack()));
             keepFailureOfCommit();
             throw failure;
         }

@@ -15,6 +15,7 @@ import io.nebis.spring.rules.Facts.TransactionEnd;
 
 /**
  * Decides how an attempt ends, for every kind of method. Its components are the behaviours of the method's defaults.
+ * The file decisions.md in this folder lists the answers for the newest defaults.
  *
  * @param retriesStepsByStatus a response that asks its client to retry does not end a request with steps
  * @param freesWithoutEffect every failure that provably left no effect frees the key
@@ -34,6 +35,9 @@ public record AttemptRules(boolean retriesStepsByStatus, boolean freesWithoutEff
 
     /** Returns what becomes of the record. */
     public Decision decide(Facts facts, Writes writes) {
+        if (isEvident(facts)) {
+            return new Decision(evidentOutcome(facts), Reason.EVIDENT);
+        }
         Decision known = judge(facts, writes);
         boolean isListed = known.reason() == Reason.DECLARATION && facts.has(Circumstance.LISTED);
         Decision told = isListed ? new Decision(known.action(), Certainty.UNLISTED, known.reason()) : known;
@@ -52,6 +56,21 @@ public record AttemptRules(boolean retriesStepsByStatus, boolean freesWithoutEff
         }
         boolean mustHold = told.certainty() == Certainty.UNKNOWN && facts.has(Circumstance.MAY_HOLD);
         return mustHold ? told.with(Action.HOLD) : told;
+    }
+
+    /** Returns whether a single circumstance decides, so that no write or declaration matters. */
+    public static boolean isEvident(Facts facts) {
+        return evidentOutcome(facts) != null;
+    }
+
+    private static Certainty evidentOutcome(Facts facts) {
+        if (facts.has(Circumstance.NOT_STARTED) || facts.has(Circumstance.RECORD_NOT_WRITTEN)) {
+            return Certainty.NOT_EXECUTED;
+        }
+        if (facts.has(Circumstance.CANCELLED)) {
+            return Certainty.UNKNOWN;
+        }
+        return facts.has(Circumstance.UNEXAMINED_VALUE) ? Certainty.DONE : null;
     }
 
     /** Returns whether another thread must be kept from starting the method's effect before the decision stands. */

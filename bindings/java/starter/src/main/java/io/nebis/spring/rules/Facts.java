@@ -89,6 +89,14 @@ public record Facts(Contract contract, Exit exit, Declaration declaration, Trans
 
     /** The facts that only some attempts have. */
     public enum Circumstance {
+        /** Advice has answered without calling the method. */
+        NOT_STARTED,
+        /** Advice has cancelled the method, whose work may go on. */
+        CANCELLED,
+        /** The record could not be written in the method's transaction, which was therefore rolled back. */
+        RECORD_NOT_WRITTEN,
+        /** Nothing is known about the value: it comes after the commit, or the defaults do not examine it. */
+        UNEXAMINED_VALUE,
         /** The declaration comes from a list. The engine applies the lists itself, and words its answer by them. */
         LISTED,
         /** The method declares its effects, and does not accept repeats with {@code on-unknown: retry}. */

@@ -72,7 +72,8 @@ final class GlobalAttempt {
     }
 
     void prepareValue(Object value) {
-        prepare(usesAllFacts ? execution.returned(value) : AttemptEnd.of(execution.success(value)));
+        prepare(usesAllFacts ? execution.returned(value)
+                : execution.evident(Circumstance.UNEXAMINED_VALUE, execution.success(value)));
     }
 
     /** Stores the result in the record, which stays PROCESSING. It throws if the transaction must not commit. */
