@@ -305,7 +305,7 @@ Result<void> Session::take_over(std::span<const BeginRequest> in, Indexes which,
     Script holding;
     write_open(holding);
     open_look(holding, in, which);
-    holding.sql(quoted_).sql(" WHERE ");
+    holding.sql(by_key_).sql(" WHERE ");
     write_keys(holding, chosen(in, which));
     const auto locked = holding.sql(" FOR UPDATE SKIP LOCKED").close();
     write_clock(holding);  // after the locks are taken

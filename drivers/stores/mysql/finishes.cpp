@@ -14,12 +14,12 @@ namespace nebis::mysql {
 // ---- finish
 
 std::size_t Session::write_finishes(Script& script, std::span<const FinishRequest> in) const {
-    write_hold(script, quoted_, in, [](Script& to, const FinishRequest& one) {
+    write_hold(script, by_key_, in, [](Script& to, const FinishRequest& one) {
         write_attempt(to, one.version, one.owner);
         write_statuses(to, one);
     });
     write_clock(script);
-    write_finished(script.open("UPDATE ").sql(quoted_), in);
+    write_finished(script.open("UPDATE ").sql(by_key_), in);
     return close_for_held(script, in);
 }
 
@@ -75,9 +75,9 @@ Result<void> Session::renew_batch(std::span<const RenewRequest> in, Renewed out,
     Script script;
     write_open(script);
     write_clock(script);
-    write_hold(script, quoted_, in, write_still);
+    write_hold(script, by_key_, in, write_still);
     const auto write_end = [](Script& to, const RenewRequest& one) { to.sql("@ms+").number(one.lease_millis); };
-    write_shared(script.open("UPDATE ").sql(quoted_).sql(" SET lease_expire_time="), in, write_end);
+    write_shared(script.open("UPDATE ").sql(by_key_).sql(" SET lease_expire_time="), in, write_end);
     write_shared(script.sql(",expire_time=GREATEST(expire_time,"), in, write_end);
     const auto told = close_for_held(script.sql("),update_time=@ms"), in);
     write_commit(script);

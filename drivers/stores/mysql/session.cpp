@@ -13,12 +13,13 @@
 
 namespace nebis::mysql {
 
-Session::Session(Options options, std::string table, std::unique_ptr<Connection> connection)
+Session::Session(Options options, std::string table, std::string_view key_index, std::unique_ptr<Connection> connection)
     : ServerSession(perhaps_one_row, is_lock_fault),
       options_(std::move(options)),
       table_(std::move(table)),
       quoted_("`" + table_ + "`"),
       archive_("`" + driver::archive_of(table_) + "`"),
+      by_key_(key_index.empty() ? quoted_ : quoted_ + " FORCE INDEX (" + std::string(key_index) + ")"),
       watched_(connection ? connection->watched() : driver::Watched{}),
       connection_(std::move(connection)) {}
 

@@ -12,7 +12,8 @@ namespace nebis::mysql {
 
 class Session final : public driver::ServerSession {
 public:
-    Session(Options options, std::string table, std::unique_ptr<Connection> connection);
+    /// `key_index` is the quoted name of the unique index on trace_id, or empty if there is none.
+    Session(Options options, std::string table, std::string_view key_index, std::unique_ptr<Connection> connection);
 
     void begin(std::span<const BeginRequest> in, Begun out, Deadline deadline) override;
     void find(std::span<const FindRequest> in, std::span<Result<FindOutcome>> out, Deadline deadline) override;
@@ -105,6 +106,9 @@ private:
 
     Options options_;
     std::string table_, quoted_, archive_;
+    /// The table, for a statement that locks several keys. InnoDB would scan a small table. That locks a row before its
+    /// key, which deadlocks with a finish in the application's transaction.
+    std::string by_key_;
     driver::Watched watched_;
     std::unique_ptr<Connection> connection_;
     int looks_first_ = 0;  ///< so many further batches look for their rows before they insert

@@ -7,6 +7,7 @@
 #include "schema/schema.hpp"
 #include "session.hpp"
 #include "sql/archive_options.hpp"
+#include "sql/key_index.hpp"
 #include "tidb.hpp"
 
 namespace nebis::mysql {
@@ -56,8 +57,12 @@ Result<std::unique_ptr<StoreSession>> MysqlStore::open(Deadline deadline) {
     script.open("SELECT 1 FROM `").sql(table_).sql("`,idempotent_meta,idempotent_key_rule LIMIT 0").close();
     if (options_.archive.enabled)
         script.open("SELECT 1 FROM `").sql(driver::archive_of(table_)).sql("` LIMIT 0").close();
-    if (auto there = (*connection)->run(script, deadline); !there) return surely_not_applied(std::move(there).error());
-    return std::unique_ptr<StoreSession>(std::make_unique<Session>(options_, table_, *std::move(connection)));
+    const auto key = script.statement(driver::key_index_query(table_));
+    auto there = (*connection)->run(script, deadline);
+    if (!there) return surely_not_applied(std::move(there).error());
+    const std::string_view key_index = (*there)[key].size() > 0 ? (*there)[key].bytes(0, 0) : std::string_view();
+    return std::unique_ptr<StoreSession>(
+        std::make_unique<Session>(options_, table_, key_index, *std::move(connection)));
 }
 
 std::shared_ptr<Store> store(Options options, std::string table) {

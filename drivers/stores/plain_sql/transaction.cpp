@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "transaction.hpp"
 
+#include "sql/key_index.hpp"
 #include "sql/store_errors.hpp"
 
 #include <algorithm>
@@ -43,11 +44,7 @@ std::unique_ptr<Connection> borrow_from(Database& database, Purpose purpose, Dea
 }
 
 void find_key_index(Dialect& dialect, const std::string& table, Connection& connection, Deadline deadline) {
-    const SqlStatement query{
-        "SELECT CONCAT('`', REPLACE(index_name, '`', '``'), '`') FROM information_schema.statistics WHERE "
-        "table_schema = DATABASE() AND table_name = '" +
-            table + "' AND non_unique = 0 GROUP BY index_name HAVING COUNT(*) = 1 AND MAX(column_name) = 'trace_id'",
-        {}};
+    const SqlStatement query{driver::key_index_query(table), {}};
     const Replies result = connection.run({&query, 1}, deadline);
     if (result.failure) {
         connection.discard();

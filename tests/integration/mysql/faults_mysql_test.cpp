@@ -111,6 +111,23 @@ TEST(MysqlFaults, renewals_are_one_update_that_waits_for_no_locked_row_and_reads
     }
 }
 
+/// An application's finish locks the key and then the row. The opposite order would deadlock with it.
+TEST(MysqlFaults, a_batch_locks_each_key_before_its_row_also_in_a_small_table) {
+    const Table table(server().options());
+    const auto begun = table.begin({begin_of("a"), begin_of("b"), begin_of("c"), begin_of("d")});
+    ForeignMysql foreign(server().address());
+    foreign.run("ANALYZE TABLE " + table.name());
+    foreign.run("BEGIN");
+    foreign.run("SELECT id FROM " + table.name() +
+                " FORCE INDEX (uk_trace_id) WHERE trace_id = 'b' LOCK IN SHARE MODE");
+    const auto out = table.renew({{"a", begun[0]->version, owner_of(1), 70'000, false},
+                                  {"b", begun[1]->version, owner_of(1), 70'000, false},
+                                  {"c", begun[2]->version, owner_of(1), 70'000, false},
+                                  {"d", begun[3]->version, owner_of(1), 70'000, false}});
+    EXPECT_EQ(out[0].value().kind, RenewOutcome::Kind::renewed);
+    EXPECT_EQ(out[1].value().kind, RenewOutcome::Kind::locked);
+}
+
 TEST(MysqlFaults, rewriting_passes_by_a_locked_row_and_does_the_others) {
     const Table table(server().options());
     table.begin({begin_of("a"), begin_of("b")});

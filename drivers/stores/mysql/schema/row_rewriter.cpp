@@ -106,7 +106,7 @@ Result<std::unique_ptr<RowRewriter>> Session::archive(Deadline deadline) {
     auto there = read(script, deadline);
     if (!there) return std::move(there).error();
     if ((*there)[found].size() == 0) return std::unique_ptr<RowRewriter>();
-    return archive_rewriter(std::make_unique<Session>(options_, name, std::unique_ptr<Connection>()));
+    return archive_rewriter(std::make_unique<Session>(options_, name, "", std::unique_ptr<Connection>()));
 }
 
 }  // namespace nebis::mysql
