@@ -110,11 +110,12 @@ struct Round {
 
 struct BatchQueue::State {
     State(std::shared_ptr<BatchRunner> target, Options limits) : runner(std::move(target)), options(std::move(limits)) {
-        in_flight.reserve(options.slots);
+        in_flight.reserve(options.slots + 1);
     }
 
     const std::shared_ptr<BatchRunner> runner;
     const Options options;
+    std::atomic<unsigned> slots{options.slots};
 
     mutable std::mutex mutex;
     std::condition_variable work_ready;
@@ -163,7 +164,7 @@ struct BatchQueue::State {
     }
 
     void wake_worker(const std::shared_ptr<State>& self) {
-        if (busy >= options.slots) return;
+        if (busy >= slots) return;
         if (idle_workers > 0) return work_ready.notify_one();
         try {
             add_worker(self);
@@ -173,7 +174,7 @@ struct BatchQueue::State {
 
     /// There may be one more worker than slots; it helps to deliver results.
     void add_worker(const std::shared_ptr<State>& self) {
-        if (workers > options.slots) return;
+        if (workers > slots) return;
         threads.emplace_back([self] { work(self); });
         ++workers;
     }
@@ -521,15 +522,17 @@ void BatchQueue::work(const std::shared_ptr<State>& shared) {
     std::unique_lock lock = base::lock_with_spin(state.mutex);
     for (;;) {
         ++state.idle_workers;
-        state.work_ready.wait(lock, [&] {
-            return state.stopping || state.to_share || (state.depth > 0 && state.busy < state.options.slots);
-        });
+        state.work_ready.wait(
+            lock, [&] { return state.stopping || state.to_share || (state.depth > 0 && state.busy < state.slots); });
         --state.idle_workers;
         if (state.to_share) {
             state.help(lock);
             continue;
         }
-        if (state.depth == 0 || state.busy >= state.options.slots) break;  // stopping
+        if (state.depth == 0 || state.busy >= state.slots) {
+            if (state.stopping) break;
+            continue;  // the extra slot has just been taken away
+        }
         ++state.busy;
         std::size_t expected = 1;
         bool awaited = false;  // several callers were woken and have not yet queued their next jobs
@@ -568,6 +571,11 @@ void BatchQueue::work(const std::shared_ptr<State>& shared) {
     }
     --state.workers;
     state.worker_gone.notify_all();
+}
+
+void BatchQueue::allow_extra_slot(bool allowed) noexcept {
+    const unsigned slots = state_->options.slots + (allowed ? 1 : 0);
+    if (state_->slots.load(std::memory_order_relaxed) != slots) state_->slots = slots;
 }
 
 void BatchQueue::sweep(Deadline now) {

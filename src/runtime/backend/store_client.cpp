@@ -63,6 +63,7 @@ struct Rows {
 };
 
 constexpr unsigned urgent_group = 1;
+constexpr std::chrono::milliseconds slow_commit{250};
 
 /// A worker waits for a slow server as long as it takes, so that it needs no other connection. A caller that runs its
 /// own batch waits only as long as it may itself.
@@ -125,6 +126,9 @@ StoreClient::Wait::~Wait() {
     const auto now = Clock::now();
     client_.pace_.write_took(now - *write_sent_);
     client_.grace_->write_ended(*write_sent_, now);
+    // Claims, results and renewals have a commit each. If those are slow, they must not also wait for each other.
+    const bool commits_are_slow = client_.pace_.was_slow_lately(now) && client_.pace_.usual_write() >= slow_commit;
+    if (client_.queue_) client_.queue_->allow_extra_slot(commits_are_slow && !client_.options_.max_sessions);
 }
 
 void StoreClient::Wait::write(Deadline now) {
