@@ -18,9 +18,9 @@ std::string fleet_metrics(const Admin& admin) {
         std::size_t unknown = 0, abandoned = 0, unfinished = 0, standing = 0;
     };
     std::map<std::string_view, Counts> by_operation;  // with the label that instances use
-    for (const Backlog::Open& open : status.open)
-        by_operation[identify::without_service(open.operation)].unknown +=
-            open.status == RecordStatus::unknown ? open.records : 0;
+    for (const Backlog::Open& open : status.open) by_operation.try_emplace(identify::without_service(open.operation));
+    for (const Backlog::Open& open : status.held)
+        by_operation[identify::without_service(open.operation)].unknown += open.records;
     for (const Backlog::Open& open : status.abandoned)
         by_operation[identify::without_service(open.operation)].abandoned += open.records;
     for (const Backlog::Open& open : status.unfinished)

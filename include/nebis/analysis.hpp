@@ -110,6 +110,8 @@ struct FleetStatus {
     std::vector<Backlog::Open> unfinished = {};
     /// Failed requests whose standing effects nobody has acknowledged. They are in none of the lists above.
     std::vector<Backlog::Open> standing = {};
+    /// Those of the UNKNOWN records in `open` that hold their keys. A retry of any other runs.
+    std::vector<Backlog::Open> held = {};
 };
 
 }  // namespace nebis

@@ -235,10 +235,11 @@ void Instance::compare_backlog(const Engine& engine) {
     if (records.last_change() != since || Schedule::the().now() < counted_by) return;
     const auto compare = [&](const char* gauge, RecordStatus status) {
         const auto there = static_cast<std::int64_t>(records.count(status));
-        const std::int64_t unfinished =
-            status == RecordStatus::unknown
-                ? sum_of_gauge(metrics, "nebis_unfinished_records") + sum_of_gauge(metrics, "nebis_standing_records")
-                : 0;
+        const std::int64_t unfinished = status == RecordStatus::unknown
+                                            ? sum_of_gauge(metrics, "nebis_unfinished_records") +
+                                                  sum_of_gauge(metrics, "nebis_standing_records") +
+                                                  sum_of_gauge(metrics, "nebis_released_records")
+                                            : 0;
         world_.evidence.remains.figure(gauge, sum_of_gauge(metrics, gauge) + unfinished, there);
         world_.evidence.counted += there;
     };

@@ -31,7 +31,8 @@ void look_at(int instance, HttpTarget& target, Evidence& evidence, proof::Remain
     remains.figure("nebis_processing_records", proof::sum_of(metrics, "nebis_processing_records"),
                    evidence.count(RecordStatus::processing));
     std::int64_t unknown = 0;  // each UNKNOWN row is in one of these gauges
-    for (const char* const name : {"nebis_unknown_records", "nebis_unfinished_records", "nebis_standing_records"})
+    for (const char* const name :
+         {"nebis_unknown_records", "nebis_unfinished_records", "nebis_standing_records", "nebis_released_records"})
         unknown += proof::sum_of(metrics, name);
     remains.figure("nebis_unknown_records", unknown, evidence.count(RecordStatus::unknown));
     // Whether it ever heard of a call that has no answer nobody knows.

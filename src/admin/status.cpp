@@ -2,6 +2,7 @@
 #include "admin/admin_state.hpp"
 #include "payload/standing_entry.hpp"
 #include "runtime/maintenance/ended_leases.hpp"
+#include "runtime/maintenance/held_keys.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -45,6 +46,12 @@ auto timed(FleetStatus::Backend& backend, Probe probe) {
     return result;
 }
 
+runtime::UnknownTerms unknown_terms(const Fleet& fleet, std::string_view operation) {
+    const auto known = fleet.operations.find(operation);
+    if (known == fleet.operations.end()) return {};
+    return {known->second.info.on_unknown == "retry", known->second.unknown_retention};
+}
+
 FleetStatus::Backend probe_table(const Fleet& fleet, const Table& table, FleetStatus& status) {
     const bool is_default = &table == &fleet.tables.front();
     FleetStatus::Backend backend;
@@ -61,6 +68,9 @@ FleetStatus::Backend probe_table(const Fleet& fleet, const Table& table, FleetSt
         }
         const bool unfinished = more.status == RecordStatus::unknown && fleet.has_steps(more.operation);
         add_open(unfinished ? status.unfinished : status.open, more);
+        if (more.status == RecordStatus::unknown && !unfinished)
+            add_open(status.held,
+                     runtime::count_held_keys(*table.shard.admin, more, unknown_terms(fleet, more.operation)));
     }
     if (std::ranges::count(open, RecordStatus::processing, &Backlog::Open::status) > 0) {
         const auto ended = table.shard.admin->run(runtime::count_ended_leases);

@@ -20,7 +20,7 @@ nebis_core_part(runtime
             engine/gauges.cpp engine/health.cpp engine/operation_registry.cpp engine/run_batch.cpp
             engine/abandoned.cpp engine/lock_probe.cpp engine/run_sequence.cpp engine/steps.cpp
             engine/earlier_records.cpp engine/route_history.cpp engine/route_rules.cpp engine/startup_advice.cpp
-            maintenance/ended_leases.cpp maintenance/eviction_retries.cpp maintenance/record_actions.cpp maintenance/scheduler.cpp
+            maintenance/ended_leases.cpp maintenance/eviction_retries.cpp maintenance/held_keys.cpp maintenance/record_actions.cpp maintenance/scheduler.cpp
             maintenance/step_keeper.cpp
             maintenance/step_lookup.cpp maintenance/abandoned_requests.cpp
             reporting/canary.cpp reporting/erased_callers.cpp reporting/note_store.cpp reporting/operation_note.cpp reporting/place_note.cpp

@@ -280,7 +280,7 @@ std::vector<Row> operation_rows() {
               "reports the same number, so aggregate with max.",
               operation_field(&O::processing_records)),
         gauge("nebis_unknown_records", "operation",
-              "UNKNOWN records that are waiting to be settled, counted like nebis_processing_records.",
+              "UNKNOWN records that hold their keys until they are settled, counted like nebis_processing_records.",
               operation_field(&O::unknown_records)),
         gauge("nebis_abandoned_records", "operation",
               "Those of nebis_processing_records whose lease has ended, as after a crash. They can be settled before "
@@ -294,6 +294,11 @@ std::vector<Row> operation_rows() {
               "Requests that have failed while an effect of their steps stands, and that no operator has acknowledged. "
               "They are counted like nebis_processing_records.",
               operation_field(&O::standing_records)),
+        gauge(
+            "nebis_released_records", "operation",
+            "UNKNOWN records whose retry runs, because of on-unknown: retry, a window or unknown-retention-hours. They "
+            "are counted like nebis_processing_records, and are not among nebis_unknown_records.",
+            operation_field(&O::released_records)),
         gauge("nebis_oldest_unfinished_age_seconds", "operation",
               "Time since the last attempt of the oldest unfinished request when the records were last counted.",
               operation_millis(&O::oldest_unfinished_millis)),

@@ -105,6 +105,7 @@ struct OperationMetrics {
     Reading abandoned_records;
     Reading unfinished_records;
     Reading standing_records;
+    Reading released_records;
     Reading oldest_unfinished_millis;
     Reading oldest_processing_millis;
     Reading oldest_unknown_millis;

@@ -66,6 +66,17 @@ bool is_callback_waiting(const std::exception_ptr& failure) {
     }
 }
 
+/// The program that has reported it also throws it to its own caller, which decides whether it is worth a warning.
+bool is_foreign(const std::exception_ptr& failure) {
+    try {
+        std::rethrow_exception(failure);
+    } catch (const ForeignException&) {
+        return true;
+    } catch (...) {
+        return false;
+    }
+}
+
 /// Its text is the body of a response, which does not belong in a log.
 bool is_rolled_back_response(const std::exception_ptr& failure) {
     try {
@@ -88,11 +99,13 @@ public:
         if (abandoned_record(ctx_.request) && is_callback_waiting(failure)) return;
         if (is_rolled_back_response(failure)) return;
         const bool unknown = result.thrown_as() == RecordStatus::unknown && !ctx_.execution.steps;
-        telemetry::Event event{.level = unknown ? telemetry::Level::error : telemetry::Level::warn,
+        const bool needs_operator = unknown && (ctx_.settings().on_unknown != OnUnknown::retry || result.holds_key());
+        telemetry::Event event{.level = needs_operator ? telemetry::Level::error : telemetry::Level::warn,
                                .message = "the handler threw an exception",
                                .outcome = to_string(result.thrown_as())};
         if (result.thrown_as() == RecordStatus::unknown && !unknown) event.outcome = "UNFINISHED";
-        if (result.thrown_as() == RecordStatus::rejected) event.level = telemetry::Level::info;
+        const bool reaches_application = result.thrown_as() == RecordStatus::fail && is_foreign(failure);
+        if (result.thrown_as() == RecordStatus::rejected || reaches_application) event.level = telemetry::Level::info;
         if (result.thrown_as() == RecordStatus::rejected && ctx_.execution.steps &&
             classify(ctx_.settings(), failure).status == RecordStatus::unknown)
             event = {.level = telemetry::Level::warn,

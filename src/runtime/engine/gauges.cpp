@@ -46,7 +46,7 @@ std::optional<std::int64_t> skew_of(const StoreClock& clock) {
 /// Sums over all tables of the operation. The gauges are absent while any table has no count.
 void set_backlog_gauges(const OperationState& operation, Scheduler& scheduler) {
     std::int64_t records[] = {0, 0}, oldest[] = {0, 0};  // PROCESSING, UNKNOWN
-    std::int64_t standing = 0;
+    std::int64_t standing = 0, released = 0;
     const std::string standing_name = payload::standing_entry_operation(operation.stored_name);
     bool complete = true;
     std::set<const StoreClient*> seen;
@@ -59,8 +59,10 @@ void set_backlog_gauges(const OperationState& operation, Scheduler& scheduler) {
             if (open.operation == standing_name) standing += static_cast<std::int64_t>(open.records);
             if (open.operation != operation.stored_name) continue;
             const std::size_t status = open.status == RecordStatus::processing ? 0 : 1;
-            records[status] += static_cast<std::int64_t>(open.records);
-            oldest[status] = std::max(oldest[status], open.oldest_millis);
+            const Backlog::Open held = status == 0 ? open : scheduler.held_keys(*shard.store, open);
+            records[status] += static_cast<std::int64_t>(held.records);
+            released += static_cast<std::int64_t>(open.records - std::min(open.records, held.records));
+            oldest[status] = std::max(oldest[status], held.oldest_millis);
         }
     }
     auto& metrics = operation.metrics;
@@ -72,6 +74,7 @@ void set_backlog_gauges(const OperationState& operation, Scheduler& scheduler) {
     put(metrics.unknown_records, has_steps ? 0 : records[1]);
     put(metrics.unfinished_records, has_steps ? records[1] : 0);
     put(metrics.standing_records, standing);
+    put(metrics.released_records, released);
     put(metrics.oldest_processing_millis, oldest[0]);
     put(metrics.oldest_unknown_millis, has_steps ? 0 : oldest[1]);
     put(metrics.oldest_unfinished_millis, has_steps ? oldest[1] : 0);

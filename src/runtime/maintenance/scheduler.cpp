@@ -8,6 +8,7 @@
 #include "runtime/attempt/write_marks.hpp"
 #include "runtime/backend/admin_client.hpp"
 #include "runtime/maintenance/ended_leases.hpp"
+#include "runtime/maintenance/held_keys.hpp"
 #include "runtime/maintenance/record_actions.hpp"
 #include "runtime/maintenance/step_keeper.hpp"
 
@@ -219,9 +220,33 @@ void Scheduler::count(Table& table) {
         ended = table.admin->run(count_ended_leases);
         table.store->waited(sent, Clock::now());
     }
+    std::vector<Backlog::Open> held = known ? count_held(table, **counted) : std::vector<Backlog::Open>();
     const std::lock_guard lock(mutex_);
     table.backlog = known ? std::optional(**counted) : std::nullopt;
+    table.held_keys = std::move(held);
     table.ended_leases = known && ended ? std::optional(*std::move(ended)) : std::nullopt;
+}
+
+std::vector<Backlog::Open> Scheduler::count_held(Table& table, const Backlog& backlog) {
+    std::vector<Backlog::Open> held;
+    for (const Backlog::Open& open : backlog.open) {
+        const auto operation = open.status == RecordStatus::unknown ? find_(open.operation) : nullptr;
+        if (!operation || !operation->settings.steps.empty()) continue;
+        const config::OperationSettings& settings = operation->settings;
+        const auto sent = Clock::now();
+        held.push_back(
+            count_held_keys(*table.admin, open, {settings.on_unknown == OnUnknown::retry, settings.unknown_retention}));
+        table.store->waited(sent, Clock::now());
+    }
+    return held;
+}
+
+Backlog::Open Scheduler::held_keys(const StoreClient& store, const Backlog::Open& unknown) {
+    const std::lock_guard lock(mutex_);
+    const auto at = std::ranges::find(tables_, &store, [](const auto& table) { return table->store.get(); });
+    if (at == tables_.end()) return unknown;
+    const auto held = std::ranges::find((*at)->held_keys, unknown.operation, &Backlog::Open::operation);
+    return held == (*at)->held_keys.end() ? unknown : *held;
 }
 
 std::optional<std::vector<Backlog::Open>> Scheduler::ended_leases(const StoreClient& store) {

@@ -52,6 +52,8 @@ public:
     std::optional<Backlog> backlog(const StoreClient& store);
     /// The same for `count_ended_leases`.
     std::optional<std::vector<Backlog::Open>> ended_leases(const StoreClient& store);
+    /// Narrows an entry of that backlog to the records that hold their keys.
+    Backlog::Open held_keys(const StoreClient& store, const Backlog::Open& unknown);
 
 private:
     struct Table {
@@ -62,10 +64,12 @@ private:
         Clock::time_point next_count;
         std::optional<Backlog> backlog = std::nullopt;                          ///< under `mutex_`
         std::optional<std::vector<Backlog::Open>> ended_leases = std::nullopt;  ///< likewise
+        std::vector<Backlog::Open> held_keys = {};                              ///< likewise
     };
 
     std::vector<std::shared_ptr<Table>> copy_tables();
     bool in_grace(StoreClient& store);
+    std::vector<Backlog::Open> count_held(Table& table, const Backlog& backlog);
     Result<std::size_t> recover(StoreClient& store);
     Result<std::size_t> recover(StoreClient& store, const RecoverRequest& request);
     struct Cleaned {

@@ -64,6 +64,7 @@ OperationNote OperationNote::of(const config::Settings& global, const config::Op
     note.info.warnings = std::move(warnings);
     note.info.steps = settings.steps;
     note.info.lease.lease = settings.lease;
+    note.unknown_retention = settings.unknown_retention;
     note.lock = settings.lock_name;
     note.local_cache = settings.local_cache;
     note.max_response_bytes = settings.max_response_bytes;
@@ -86,6 +87,7 @@ Note OperationNote::write() const {
         .number("local_cache", local_cache.count())
         .number("max_response_bytes", max_response_bytes)
         .flag("sealed", sealed);
+    if (unknown_retention) json.number("unknown_retention", unknown_retention->count());
     if (!info.steps.empty()) json.array("steps", info.steps, base::json_string);
     return {std::string(operation_topic), info.name, json.str(), info.retention.count() + 90 * day_millis};
 }
@@ -105,6 +107,7 @@ OperationNote OperationNote::read(const Note& note) {
     read.info.warnings = note_json::texts(json, "warnings");
     read.info.steps = note_json::texts(json, "steps");
     read.info.lease.lease = millis("lease");
+    if (const auto retention = millis("unknown_retention"); retention.count() > 0) read.unknown_retention = retention;
     read.lock = note_json::text(json, "lock");
     read.local_cache = millis("local_cache");
     read.max_response_bytes = note_json::count(json, "max_response_bytes");

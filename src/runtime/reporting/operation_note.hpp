@@ -25,6 +25,7 @@ struct OperationNote {
     std::chrono::milliseconds local_cache{};
     std::size_t max_response_bytes = 0;
     bool sealed = false;
+    std::optional<std::chrono::milliseconds> unknown_retention = {};
 };
 
 /// The key rule and the scope, in words.

@@ -37,8 +37,8 @@ std::string sample(const std::string& text, const std::string& name) {
 void fill(Metrics& metrics) {
     auto& pay = metrics.operation("pay");
     for (auto* reading : {&pay.processing_records, &pay.unknown_records, &pay.abandoned_records,
-                          &pay.unfinished_records, &pay.standing_records, &pay.oldest_unfinished_millis,
-                          &pay.oldest_processing_millis, &pay.oldest_unknown_millis})
+                          &pay.unfinished_records, &pay.standing_records, &pay.released_records,
+                          &pay.oldest_unfinished_millis, &pay.oldest_processing_millis, &pay.oldest_unknown_millis})
         reading->set(0);
     auto& primary = metrics.store("primary");
     primary.clock_skew_millis.set(0);

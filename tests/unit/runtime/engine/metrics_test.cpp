@@ -2,6 +2,7 @@
 #include "telemetry/metrics.hpp"
 
 #include "identify/request_forms.hpp"
+#include "nebis/admin.hpp"
 #include "nebis/admin_store.hpp"
 #include "nebis/messaging_source.hpp"
 #include "nebis/step.hpp"
@@ -245,6 +246,43 @@ Scrapes renewals() {
     return {scrape(engine)};
 }
 TEST(EngineMetrics, renewals_tell_how_much_of_the_lease_was_left) { renewals(); }
+
+Scrapes released_keys() {
+    std::atomic<std::int64_t> ahead{0};
+    const auto store = memory::store({.clock = [&] {
+        const auto now = std::chrono::system_clock::now().time_since_epoch();
+        return std::chrono::duration_cast<milliseconds>(now).count() + ahead;
+    }});
+    const Engine engine = engine_on(
+        store, settings("lock-expire-millis: 100, budget-millis: 50, record-expire-hours: 1, scheduler-enabled: false, "
+                        "operations: {upload: {unknown-retention-hours: 1}, charge: {on-unknown: retry}}"));
+    const Handler failing([](const Request&, Execution&) -> Response { throw std::runtime_error("no reply"); });
+    const auto leave_unknown = [&](const char* name, const char* key) {
+        const Operation operation = engine.operation(policy_of(name)).value();
+        EXPECT_TRUE(eventually([&] { return engine.run(operation, request_with(key), failing).failure != nullptr; }));
+    };
+    for (const char* name : {"order", "upload", "charge"}) leave_unknown(name, "old");
+    ahead = 10'800'000;  // three hours
+    leave_unknown("upload", "new");
+    const auto counts = [&](const char* gauge) {
+        const Scrape seen = scrape(engine);
+        std::vector<double> values;
+        for (const std::string name : {"order", "upload", "charge"}) {
+            const std::string series = gauge + ("{operation=\"" + name + "\"}");
+            values.push_back(seen.has(series) ? seen[series] : -1);
+        }
+        return values;
+    };
+    EXPECT_TRUE(eventually([&] {
+        return engine.recover_now() && counts("nebis_unknown_records") == std::vector<double>{1, 1, 0};
+    }));
+    EXPECT_EQ(counts("nebis_released_records"), (std::vector<double>{0, 1, 1}));
+    std::map<std::string, std::size_t> held;
+    for (const Backlog::Open& open : Admin(engine).status().held) held[open.operation] = open.records;
+    EXPECT_EQ(held, (std::map<std::string, std::size_t>{{"order", 1}, {"upload", 1}, {"charge", 0}}));
+    return {scrape(engine)};
+}
+TEST(EngineMetrics, an_unknown_record_that_holds_no_key_is_counted_apart) { released_keys(); }
 
 /// A store whose clock the test moves, with records of long ago in it.
 Scrapes backlog() {
@@ -682,9 +720,9 @@ Scrapes unenforced() {
 /// A metric, or a word of a label, that no engine ever writes tells an operator that all is well.
 TEST(EngineMetrics, every_metric_and_every_word_of_its_labels_is_written_by_an_engine) {
     std::set<std::string> moved;
-    for (const auto drive : {lock_service_away, store_away, overload, lost_replies, renewals, backlog, every_day,
-                             taken_over, caches, observed_and_limited, deaf_log, used_again, failing_reports, consumed,
-                             paused_consumer, unfinished, unenforced})
+    for (const auto drive : {lock_service_away, store_away, overload, lost_replies, renewals, backlog, released_keys,
+                             every_day, taken_over, caches, observed_and_limited, deaf_log, used_again, failing_reports,
+                             consumed, paused_consumer, unfinished, unenforced})
         for (const Scrape& seen : drive()) moved.merge(seen.words(true));
 
     telemetry::Metrics all;
