@@ -39,9 +39,10 @@ public @interface Idempotent {
     String bizType() default "";
 
     /**
-     * What the method changes. With "database", it changes only rows, through the application's data sources and on its
-     * own thread. A retry then runs only after a rollback, or after a failure that committed no write. With
-     * "external", it may change anything. Its value is then replayed, and an exception leaves the outcome unknown.
+     * What the method changes. With "database", only rows must happen exactly once, and it changes them through the
+     * application's data sources and on its own thread. A retry then runs only after a rollback, or after a failure
+     * that committed no write. With "external", it may change anything. Its value is then replayed, and an exception
+     * leaves the outcome unknown.
      *
      * @see Effects
      */
@@ -55,15 +56,17 @@ public @interface Idempotent {
     String failureExpression() default "";
 
     /**
-     * For a "database" method without a transaction of its own, such as a controller: the {@code @Transactional} method
-     * whose commit completes the request, as in "OrderService.place". If the attempt dies or meets a temporary
-     * exception after that commit, the client and every retry get "done-not-stored". No write may follow the commit.
+     * The {@code @Transactional} method whose commit completes the request, as in "OrderService.place". If the attempt
+     * dies or meets a temporary exception after that commit, the client and every retry get "done-not-stored". No write
+     * or other effect may follow the commit. An "external" method may name itself. A "database" method that is
+     * {@code @Transactional} needs none.
      */
     String commitsIn() default "";
 
     /**
      * For an "external" method: promises that it changes only rows until it calls
-     * {@link IdempotentContext#markEffectStart}. A failure before that frees the key, unless a write has committed.
+     * {@link IdempotentContext#markEffectStart}. A failure or a crash before that frees the key, unless a write has
+     * committed.
      */
     boolean marksEffectStart() default false;
 

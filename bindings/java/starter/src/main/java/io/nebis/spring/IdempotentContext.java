@@ -8,8 +8,8 @@ import java.util.concurrent.Executor;
 /** The attempt that an {@link Idempotent} method is running. It may be passed to other threads. */
 public interface IdempotentContext {
     /**
-     * Returns the attempt of the innermost protected method on this thread. If there is none, as when Nebis is
-     * disabled, it has an empty key and the fencing token 0, and holds its lease.
+     * Returns the attempt of the innermost protected method on this thread. If there is none, it has an empty key and
+     * the fencing token 0, and holds its lease. So it is while Nebis is disabled, but a step then still has a key.
      */
     static IdempotentContext current() {
         return CurrentAttempt.get() instanceof IdempotentContext running ? running : NoAttempt.INSTANCE;
@@ -39,7 +39,8 @@ public interface IdempotentContext {
 
     /**
      * Says that an effect outside the database may follow, for a method with {@link Idempotent#marksEffectStart}. It
-     * throws if the attempt has already failed and freed its key.
+     * stores that in the record. It throws if it cannot, or if the attempt has already failed and freed its key. The
+     * effect must then not start.
      */
     default void markEffectStart() { }
 

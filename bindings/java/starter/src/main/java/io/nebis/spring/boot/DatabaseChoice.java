@@ -201,6 +201,9 @@ final class DatabaseChoice {
         remove(LOGIN_KEYS);
         remove(TUNING_KEYS);
         settings.useHost(section, DRIVER, origin, () -> new JdbcHost(connector));
+        if (connector.pooled()) {
+            settings.setPooledHost(section);
+        }
         ConnectionChoice.logApplication(section, origin, reason);
     }
 

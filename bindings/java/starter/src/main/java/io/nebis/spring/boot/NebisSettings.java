@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -37,6 +38,7 @@ public final class NebisSettings {
     private final Map<String, DataSource> borrowedPools = new HashMap<>();
     private final Map<String, HostSupply> hosts = new HashMap<>();
     private final Map<String, String> hostLocations = new HashMap<>();
+    private final Set<String> pooledHosts = new HashSet<>();
     private final List<Predicate<NativeException>> fallbacks = new ArrayList<>();
     private final Map<String, FollowedLogin> logins = new HashMap<>();
     private boolean automaticLock;
@@ -98,6 +100,15 @@ public final class NebisSettings {
     /** True if this section, such as {@code datasources.primary}, uses the application's connections. */
     public boolean usesHost(String section) {
         return hosts.containsKey(section) && hosts.get(section).driver().equals(get(section + ".driver"));
+    }
+
+    /** True if each connection of such a section takes a place in the application's pool. */
+    public boolean takesPooledConnections(String section) {
+        return usesHost(section) && pooledHosts.contains(section);
+    }
+
+    void setPooledHost(String section) {
+        pooledHosts.add(section);
     }
 
     /** Names the database of such a section as {@code NativeRules.location} does; empty if it is not known. */

@@ -64,6 +64,8 @@ final class AttemptResults {
     /** What the method itself last threw. Advice, such as a fallback, may replace it. */
     private volatile Throwable thrown;
     private volatile Throwable nestedFailure;
+    /** The caller gets the method's exception although the record has only the commit. */
+    private volatile boolean keepsOwnFailure;
 
     /** {@code watch} may be null, and is asked only if the method's writes are watched. */
     AttemptResults(ProtectedMethod method, NativeCall call, Invocation invocation, WriteWatch watch) {
@@ -73,9 +75,19 @@ final class AttemptResults {
         rules = method.contract().rules();
         guesses = method.contract().guesses();
         writes = new AttemptWrites(method, method.contract().watchesWrites() ? watch : null);
-        outside = new OutsideEffects(method);
+        outside = new OutsideEffects(method, writes);
         stepCall = invocation.stepCall();
         steps = method.steps().isEmpty() ? null : new CalledSteps();
+    }
+
+    /** {@code outer} is the attempt that calls the method, or null. Throws if its record cannot be marked. */
+    void enteredFrom(Object outer) {
+        try {
+            outside.enteredFrom(outer);
+        } catch (IllegalStateException unmarked) {
+            markedNotExecuted = !ran;
+            throw unmarked;
+        }
     }
 
     /** The method itself starts. Throws if it must not. */
@@ -127,7 +139,7 @@ final class AttemptResults {
 
     /** Returns whether the caller gets the method's value or, if it is not null, its exception. */
     boolean isAccepted(Answer answer, Throwable failure) {
-        if (answer.outcome() != Outcome.FRESH || answer.isOnlyCommitted()) {
+        if (answer.outcome() != Outcome.FRESH || answer.isOnlyCommitted() && !keepsOwnFailure) {
             return false;
         }
         if (steps != null && failure != null && answer.rejected() && Causes.of(failure).anyMatch(cause ->
@@ -224,6 +236,7 @@ final class AttemptResults {
         return end(FailureClassifier.isTemporary(deciding) ? Exit.TEMPORARY_EXCEPTION : Exit.EXCEPTION, choice,
                 carrying(encoded, replacement), all -> all.ofFailure(deciding, isNested(deciding)))
                 .with(Circumstance.EXPLAINED, failedStep != 0 || method.classifier().isFinal(deciding))
+                .with(Circumstance.BUG, isBugAfterCompletion(deciding))
                 .with(Circumstance.TRANSIENT_DATABASE_FAILURE, FailureClassifier.isTransientInDatabase(deciding));
     }
 
@@ -255,13 +268,12 @@ final class AttemptResults {
 
     /** Decides by what the attempt has written until now. */
     DecidedEnd decide(AttemptEnd end) {
-        if (dependsOnWrites(end)) {
-            writes.resolve();
-        }
+        writes.resolve(dependsOnWrites(end));
         DecidedEnd decided = encode(end, decideNow(end.facts()));
         if (decided.action() == Action.REPORT_COMMIT) {
             method.warnings().hidesFailure(thrown);
         }
+        keepsOwnFailure = decided.action() == Action.REPORT_COMMIT_TO_RETRIES;
         if (stepCall != null) {
             stepCall.recording(decided.result());
         }
@@ -301,7 +313,7 @@ final class AttemptResults {
 
     private DecidedEnd encode(AttemptEnd end, Decision decision) {
         return new DecidedEnd(decision.action(),
-                decision.action() == Action.REPORT_COMMIT ? Result.committed() : resultOf(end, decision));
+                decision.action().storesOnlyCommit() ? Result.committed() : resultOf(end, decision));
     }
 
     private Result resultOf(AttemptEnd end, Decision decision) {
@@ -342,9 +354,14 @@ final class AttemptResults {
 
     /** Returns whether the method's exception still decides after advice has replaced it. */
     private boolean decidesWhenHidden(Throwable failure) {
-        boolean followsCompletion = writes.progress() == Progress.COMPLETE && FailureClassifier.isTemporary(failure);
+        boolean followsCompletion = writes.progress() == Progress.COMPLETE && FailureClassifier.isTemporary(failure)
+                || isBugAfterCompletion(failure);
         return guesses != null ? guesses.decidesWhenHidden(failure)
                 : method.effects() == DeclaredEffects.EXTERNAL || isDeclared(failure) || followsCompletion;
+    }
+
+    private boolean isBugAfterCompletion(Throwable failure) {
+        return writes.progress() == Progress.COMPLETE && method.bugs().include(failure);
     }
 
     private boolean isDeclared(Throwable failure) {

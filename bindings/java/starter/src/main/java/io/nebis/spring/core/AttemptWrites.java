@@ -40,10 +40,18 @@ final class AttemptWrites {
         return watch == null ? Progress.NOT_DECLARED : watch.progress();
     }
 
-    /** Asks the record and the databases about what is in doubt. */
-    void resolve() {
+    void beforeOutsideEffect() {
         if (watch != null) {
+            watch.beforeOutsideEffect();
+        }
+    }
+
+    /** Asks the record about a commit whose reply was lost and, if that matters, the databases about other doubts. */
+    void resolve(boolean doubtsMatter) {
+        if (watch != null && (doubtsMatter || progress() != Progress.NOT_DECLARED)) {
             watch.resolveCommits();
+        }
+        if (watch != null && doubtsMatter) {
             watch.resolveDoubts();
         }
     }

@@ -31,6 +31,11 @@ record EffectsContract(AttemptRules rules, Guesses guesses, boolean watchesWrite
         if (method.annotation().marksEffectStart()) {
             checkMark(method, shared);
         }
+        obstacle = method.annotation().commitsIn().isEmpty() ? null : obstacle(method, shared);
+        if (obstacle != null) {
+            throw new IllegalArgumentException("it has commitsIn, but its commits cannot be watched: " + obstacle
+                    + ". Change that, or remove commitsIn");
+        }
     }
 
     static EffectsContract of(IdempotentMethod method, OperationPolicy policy, Collaborators shared) {

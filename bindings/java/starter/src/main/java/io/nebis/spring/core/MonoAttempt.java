@@ -143,7 +143,7 @@ final class MonoAttempt implements AttemptContext, ReactiveAttempt {
         return Mono.defer(() -> {
             running.incrementAndGet();
             subscribed = true;
-            results.outsideEffects().enteredFrom(subscription.context().getOrDefault(IdempotentContext.class, null));
+            results.enteredFrom(subscription.context().getOrDefault(IdempotentContext.class, null));
             results.starting();
             return ended ? late : watchTransaction().flatMap(active -> active ? resolvingDoubts(work) : work)
                     .doOnSuccess(value -> method.reach(StepFault.IN));

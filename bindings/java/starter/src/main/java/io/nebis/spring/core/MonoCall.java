@@ -50,7 +50,8 @@ final class MonoCall {
             assembled.buildNow();
         }
         if (CurrentAttempt.get() instanceof Execution blocking) {
-            blocking.effects().ifPresent(Effects::losesSight); // its watch does not follow a Mono to other threads
+            // Its watch does not follow a Mono to other threads.
+            blocking.effects().ifPresent(Effects::beforeLosingSight);
         }
         return Mono.deferContextual(context -> {
             // Code that was allowed to block before the claim is allowed to block after it.

@@ -28,6 +28,8 @@ final class OperationPolicy {
     /** The engine gives a step these settings of its request. */
     private static final List<String> INHERITED = List.of("defaults", "datasource-name", "table-name", "shards");
     private static final int LONGEST_NAME = 64;
+    /** It follows the retention. The engine accepts no less. */
+    private static final int MIN_UNKNOWN_RETENTION_MILLIS = 20;
 
     private final String name;
     private final ApplicationSettings application;
@@ -296,7 +298,7 @@ final class OperationPolicy {
         }
         // After the window, the same content is a new request, whatever became of the first.
         if (requested("unknown-retention-hours") == null && requested("unknown-retention-millis") == null) {
-            put("unknown-retention-millis", window);
+            put("unknown-retention-millis", MIN_UNKNOWN_RETENTION_MILLIS);
         }
     }
 

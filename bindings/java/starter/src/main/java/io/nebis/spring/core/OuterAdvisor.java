@@ -26,7 +26,7 @@ final class OuterAdvisor implements PointcutAdvisor, MethodInterceptor, Ordered 
     @Override
     public Object invoke(MethodInvocation invocation) throws Throwable {
         if (!methods.isEnabled()) {
-            return invocation.proceed();
+            return methods.unprotected().invoke(invocation);
         }
         CrashHooks hooks = methods.crashHooks();
         try {

@@ -16,11 +16,13 @@ final class OutsideEffects implements CallingAttempt {
     private enum Start { PENDING, STARTED, RULED_OUT }
 
     private final ProtectedMethod method;
+    private final AttemptWrites writes;
     private final AtomicReference<Start> start;
     private volatile boolean callSucceeded;
     private volatile Object caller;
 
-    OutsideEffects(ProtectedMethod method) {
+    OutsideEffects(ProtectedMethod method, AttemptWrites writes) {
+        this.writes = writes;
         this.method = method;
         start = new AtomicReference<>(method.annotation().marksEffectStart() ? Start.PENDING : Start.STARTED);
     }
@@ -33,13 +35,20 @@ final class OutsideEffects implements CallingAttempt {
         }
     }
 
+    /** The effect counts as started only once all records have their marks, so a mark that fails frees the key. */
     void markStart() {
-        if (start.compareAndExchange(Start.PENDING, Start.STARTED) == Start.RULED_OUT) {
-            throw new IllegalStateException("operation '" + method.name() + "' has failed and freed its key, so its "
-                    + "effect must not start. Call markEffectStart() before you pass the work to another thread.");
-        }
+        checkNotRuledOut(start.get());
+        writes.beforeOutsideEffect();
         if (caller instanceof IdempotentContext outer) {
             outer.markEffectStart();
+        }
+        checkNotRuledOut(start.compareAndExchange(Start.PENDING, Start.STARTED));
+    }
+
+    private void checkNotRuledOut(Start state) {
+        if (state == Start.RULED_OUT) {
+            throw new IllegalStateException("operation '" + method.name() + "' has failed and freed its key, so its "
+                    + "effect must not start. Call markEffectStart() before you pass the work to another thread.");
         }
     }
 

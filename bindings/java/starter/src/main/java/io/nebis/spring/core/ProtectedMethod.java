@@ -72,6 +72,7 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
     private final VisitorWindows visitors;
     private final ExceptionCodec exceptions;
     private final FailureClassifier classifier;
+    private final Bugs bugs;
     private final Answers answers;
     private final SecondCalls secondCalls;
     private final WriteWarnings warnings = new WriteWarnings(this);
@@ -106,8 +107,9 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
                 ? new BeanResolver(policy.name(), resolverName, shared) : null;
         plan = choosePlan();
         if (!annotation.commitsIn().isEmpty() && (step != null || !plan.followsCompletion())) {
-            throw new IllegalArgumentException("commitsIn is only for a blocking method with effects = \"database\" "
-                    + "and defaults 0.6 or later, which is no step and has no transaction of its own; remove it");
+            throw new IllegalArgumentException("commitsIn is only for a blocking method with declared effects and "
+                    + "defaults 0.6 or later, which is no step and has none. With effects = \"database\", it must "
+                    + "have no transaction of its own; remove it");
         }
 
         List<String> settings = new ArrayList<>(waitsByDefault() ? List.of("duplicate-handler=wait") : List.of());
@@ -135,6 +137,7 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
                 compat().replays().storesOldFormat(), step != null);
         classifier = new FailureClassifier(operation, policy, contract.rules(),
                 shared.extension(policy, "exception-classifier", IdempotentExceptionClassifier.class));
+        bugs = new Bugs(this, shared.beans());
         secondCalls = new SecondCalls(this);
         answers = new Answers(this, policy, !"return".equals(operation.setting("duplicate-handler")) ? null
                 : new DuplicateValues(values().valueClass(), kind,
@@ -344,6 +347,10 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
 
     FailureClassifier classifier() {
         return classifier;
+    }
+
+    Bugs bugs() {
+        return bugs;
     }
 
     Answers answers() {

@@ -32,6 +32,7 @@ final class ProtectedMethods {
     private final Map<String, ProtectedMethod> byName = new ConcurrentHashMap<>();
     private final Map<Class<?>, Set<String>> beanNames = new ConcurrentHashMap<>();
     private final CrashHooks crashHooks;
+    private final UnprotectedCalls unprotected;
     private volatile Boolean enabled;
     private volatile boolean started;
     private volatile Collaborators shared;
@@ -39,6 +40,11 @@ final class ProtectedMethods {
     ProtectedMethods(ConfigurableListableBeanFactory beans) {
         this.beans = beans;
         crashHooks = ConnectionProbe.find(beans, CrashHooks.class);
+        unprotected = new UnprotectedCalls(beans);
+    }
+
+    UnprotectedCalls unprotected() {
+        return unprotected;
     }
 
     /** Returns null outside a crash test. */

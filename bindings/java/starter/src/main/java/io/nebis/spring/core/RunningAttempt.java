@@ -133,7 +133,7 @@ final class RunningAttempt implements Execution, AttemptContext {
     public Object proceed() throws Throwable {
         Object value = inner != null ? enter(inner) : invocation.target().proceed();
         return method.entryPoint().awaitReply(invocation.target(), value,
-                () -> effects().ifPresent(Effects::losesSight));
+                () -> effects().ifPresent(Effects::lostSight));
     }
 
     @Override
@@ -347,12 +347,6 @@ final class RunningAttempt implements Execution, AttemptContext {
     }
 
     @Override
-    public void markEffectStart() {
-        effects().ifPresent(Effects::beforeUnseenWrite);
-        results.outsideEffects().markStart();
-    }
-
-    @Override
     public void beforeKeyedCall(String destination) {
         results.outsideEffects().beforeKeyedCall(destination, effects != null && effects.global().addCall());
     }
@@ -367,12 +361,12 @@ final class RunningAttempt implements Execution, AttemptContext {
         if (watchesHere) {
             effects.start();
         } else if (effects != null && !effects.watchesThisThread()) {
-            effects.losesSight();
+            effects.lostSight();
         }
         Object outer = CurrentAttempt.get();
         CurrentAttempt.set(this);
         try {
-            results.outsideEffects().enteredFrom(outer);
+            results.enteredFrom(outer);
             results.starting();
             CrashHooks hooks = method.crashHooks();
             MethodInvocation replying = method.entryPoint().returningReply(target);

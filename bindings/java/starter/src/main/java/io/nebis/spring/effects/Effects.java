@@ -12,6 +12,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
 
 /**
  * Watches what one attempt writes to the application's databases, including the attempts nested in it. These hold:
@@ -28,6 +30,7 @@ import java.util.stream.Stream;
  * {@code lacksMark}. The thread that runs the method writes the other volatile fields, and any thread may read them.
  */
 public final class Effects implements WriteWatch {
+    private static final Log LOG = LogFactory.getLog(Effects.class);
     private static final ThreadLocal<Effects> CURRENT = new ThreadLocal<>();
 
     /** The method declares its effects, so only its own writes count, and all connections are watched. */
@@ -214,7 +217,22 @@ public final class Effects implements WriteWatch {
         }
     }
 
-    /** The same, if this attempt itself marks its writes. A caller's watch lasts longer. */
+    /** Also marks the "external" attempts that are in {@link #withoutEffect}, which exempts only rows. */
+    @Override
+    public void beforeOutsideEffect() {
+        try {
+            for (Effects effects = this; effects != null; effects = effects.outer) {
+                if (effects.mark != null) {
+                    effects.mark.commitBeforeEffect();
+                }
+            }
+        } catch (SQLException refused) {
+            throw new IllegalStateException(refused.getMessage(), refused);
+        }
+        beforeUnseenWrite();
+    }
+
+    /** Commits the marks, if this attempt itself marks its writes. A caller's watch lasts longer. */
     public void beforeUnwatchedCommit() {
         if (mark != null) {
             beforeUnseenWrite();
@@ -322,9 +340,21 @@ public final class Effects implements WriteWatch {
         }
     }
 
-    /** Notes that the attempt has started work that cannot be watched. */
-    public void losesSight() {
+    /** The attempt is about to start work that cannot be watched. If it throws, that work must not start. */
+    public void beforeLosingSight() {
+        beforeOutsideEffect();
         wrote(true).end(Writes.IN_DOUBT);
+    }
+
+    /** The attempt has started such work, which a mark that fails can no longer stop. */
+    public void lostSight() {
+        wrote(true).end(Writes.IN_DOUBT);
+        try {
+            beforeOutsideEffect();
+        } catch (IllegalStateException unmarked) {
+            LOG.warn("A method works on another thread, and its record has no mark. A crash now would let it run "
+                    + "again.", unmarked);
+        }
     }
 
     /** The attempt runs in its caller's transaction, whose connection may not report to an undeclared method. */

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.effects;
 
+import io.nebis.jni.Answer;
 import io.nebis.jni.Mark;
 import io.nebis.jni.NativeCall;
 import io.nebis.jni.NativeException;
+import io.nebis.jni.Outcome;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLTransactionRollbackException;
@@ -14,6 +16,7 @@ import org.apache.commons.logging.LogFactory;
  * The mark on one attempt's record. No write of the attempt becomes durable without it, so a record that has none may
  * run again after a crash. A live attempt knows what it has written, and reads the mark only after a COMMIT whose reply
  * was lost. The transaction that completes the request writes a mark of its own kind, which a further write replaces.
+ * For an "external" method, the start of an outside effect counts as a write.
  */
 public final class WriteMark {
     private static final Log LOG = LogFactory.getLog(WriteMark.class);
@@ -34,6 +37,8 @@ public final class WriteMark {
     private final RecordDatabase records;
     /** Null without {@code commitsIn}. */
     private final Completion completion;
+    /** The method is "external", and runs with a record. */
+    private final boolean coversEffects;
     /** The record certainly has the ordinary mark. */
     private volatile boolean isSet;
     /** Null between commits. A data source may wrap another that is watched too, and so report a commit twice. */
@@ -41,7 +46,8 @@ public final class WriteMark {
     private volatile boolean needsReading;
 
     /** Creates the mark of a call. It is not set. The completion may be null. */
-    public WriteMark(NativeCall call, RecordDatabase records, Completion completion) {
+    public WriteMark(NativeCall call, RecordDatabase records, Completion completion, boolean isExternal) {
+        coversEffects = isExternal && call.attempt().fencingToken() != 0;
         this.call = call;
         this.records = records;
         this.completion = completion;
@@ -84,6 +90,26 @@ public final class WriteMark {
                         + refused.getMessage() + ". Retry with the same key.", "40000");
             }
         }
+    }
+
+    /** Commits it for an "external" method. Another thread may start an effect even after the attempt has ended. */
+    void commitBeforeEffect() throws SQLException {
+        if (!coversEffects || isSet && completion == null) {
+            return;
+        }
+        boolean isClosed = call.closed().isDone();
+        Answer answer = isClosed ? call.closed().join() : call.answer();
+        if (answer == null && !isClosed) {
+            commit();
+        } else if (!isSet && !isFinal(answer)) {
+            throw new SQLTransactionRollbackException("Nebis has stopped an effect of an @Idempotent method, because "
+                    + "its attempt has ended without a stored result. Call markEffectStart() before you pass the work "
+                    + "to another thread.", "40000");
+        }
+    }
+
+    private static boolean isFinal(Answer answer) {
+        return answer != null && answer.outcome() == Outcome.FRESH && answer.recorded();
     }
 
     /**

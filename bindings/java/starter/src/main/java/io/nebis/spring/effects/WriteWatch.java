@@ -20,6 +20,9 @@ public interface WriteWatch {
     /** Reads the record's mark if the reply to a COMMIT that had it was lost. Call it once the method has ended. */
     default void resolveCommits() { }
 
+    /** Commits the marks of the attempt and its callers. If it throws, the effect must not start. */
+    default void beforeOutsideEffect() { }
+
     /** Returns how far the attempt has got with the transaction that completes its request. */
     default Progress progress() {
         return Progress.NOT_DECLARED;

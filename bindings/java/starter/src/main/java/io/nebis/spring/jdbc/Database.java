@@ -26,6 +26,7 @@ import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.jdbc.support.SQLExceptionSubclassTranslator;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.util.ClassUtils;
 
 /** One of the application's databases, and how to finish or mark a record in its transactions. */
 final class Database implements WriteMark.RecordDatabase {
@@ -87,6 +88,19 @@ final class Database implements WriteMark.RecordDatabase {
         } catch (SQLException failure) {
             throw new IllegalStateException("Nebis could not inspect the database of a @Transactional method: "
                     + failure.getMessage() + ". Make the database available, or set `mode: execute`.", failure);
+        }
+    }
+
+    /** A pooler of PostgreSQL handles the login itself, and invents the process id that it reports there. */
+    boolean mayBeBehindPooler() throws SQLException {
+        if (!isPostgres()) {
+            return false;
+        }
+        try (Connection connection = pool.getConnection(); java.sql.Statement query = connection.createStatement();
+                ResultSet actual = query.executeQuery("SELECT pg_backend_pid()")) {
+            Class<?> type = ClassUtils.resolveClassName("org.postgresql.PGConnection", null);
+            Object reported = Wrappers.property(connection.unwrap(type), "getBackendPID");
+            return !actual.next() || !Integer.valueOf(actual.getInt(1)).equals(reported);
         }
     }
 

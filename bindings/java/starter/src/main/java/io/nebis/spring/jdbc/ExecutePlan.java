@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.jdbc;
 
+import io.nebis.spring.NotExecutedException;
 import io.nebis.spring.core.Execution;
 import io.nebis.spring.core.TransactionPlan;
 import io.nebis.spring.effects.Completion;
 import io.nebis.spring.effects.GlobalWrites;
 import io.nebis.spring.effects.WriteMark;
+import io.nebis.spring.rules.Facts.TransactionEnd;
 import java.util.ArrayList;
 import java.util.List;
 import org.aopalliance.intercept.MethodInvocation;
@@ -16,11 +18,26 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  *
  * @param transactional the method has a {@code @Transactional} that writes
  * @param rollbackUndoesEffect the method's transaction is its whole effect, so a retry may run after a rollback
+ * @param marking when the record gets its write mark
  * @param marks null unless the method marks its writes
  * @param completing null unless it has {@code commitsIn}
  */
-record ExecutePlan(boolean transactional, boolean rollbackUndoesEffect, WriteMark.RecordDatabase marks,
-        CompletingMethod completing) implements TransactionPlan {
+record ExecutePlan(boolean transactional, boolean rollbackUndoesEffect, Marking marking,
+        WriteMark.RecordDatabase marks, CompletingMethod completing) implements TransactionPlan {
+    enum Marking {
+        NEVER,
+        /** For a "database" method. */
+        BEFORE_WRITES,
+        /** For an "external" method with {@code marksEffectStart}. */
+        BEFORE_WRITES_AND_EFFECTS,
+        /** For an "external" method that needs only the completion mark. A record without any mark would be freed. */
+        BEFORE_METHOD
+    }
+
+    static ExecutePlan withoutMarks(boolean transactional, boolean rollbackUndoesEffect) {
+        return new ExecutePlan(transactional, rollbackUndoesEffect, Marking.NEVER, null, null);
+    }
+
     @Override
     public boolean followsCompletion() {
         return completing != null;
@@ -29,7 +46,7 @@ record ExecutePlan(boolean transactional, boolean rollbackUndoesEffect, WriteMar
     /** A caller's transaction commits after the method, with statements that the attempt does not see. */
     @Override
     public boolean marksWrites() {
-        return marks != null && !TransactionSynchronizationManager.isActualTransactionActive()
+        return marking != Marking.NEVER && !TransactionSynchronizationManager.isActualTransactionActive()
                 && DynamicTransactions.current() == null && GlobalWrites.allowMarks();
     }
 
@@ -39,7 +56,7 @@ record ExecutePlan(boolean transactional, boolean rollbackUndoesEffect, WriteMar
         if (rollbackUndoesEffect) {
             settings.add("unlisted=fail");
         }
-        if (marks != null) {
+        if (marking == Marking.BEFORE_WRITES) { // an "external" method keeps its lock in Redis
             settings.add("marks-writes=true");
         }
         return settings;
@@ -49,12 +66,25 @@ record ExecutePlan(boolean transactional, boolean rollbackUndoesEffect, WriteMar
     public Object run(Execution execution) throws Throwable {
         boolean isMarking = marksWrites();
         if (isMarking) {
-            execution.effects().orElseThrow().markWrites(
-                    new WriteMark(execution.call(), marks, completing == null ? null : new Completion(completing)));
+            execution.effects().orElseThrow().markWrites(new WriteMark(execution.call(), marks,
+                    completing == null ? null : new Completion(completing), marking != Marking.BEFORE_WRITES));
+        }
+        if (isMarking && marking == Marking.BEFORE_METHOD) {
+            markBeforeMethod(execution);
         }
         ExecuteAttempt attempt = new ExecuteAttempt(execution, transactional, rollbackUndoesEffect, isMarking);
         execution.attach(attempt);
         return attempt.run();
+    }
+
+    private static void markBeforeMethod(Execution execution) {
+        try {
+            execution.effects().orElseThrow().beforeOutsideEffect();
+        } catch (IllegalStateException unmarked) {
+            NotExecutedException failure = new NotExecutedException(unmarked.getMessage(), unmarked);
+            execution.finish(execution.failure(failure), TransactionEnd.COMMITTED);
+            throw failure;
+        }
     }
 
     @Override

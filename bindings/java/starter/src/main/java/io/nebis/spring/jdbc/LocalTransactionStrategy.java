@@ -10,7 +10,9 @@ import io.nebis.spring.core.TransactionPlan;
 import io.nebis.spring.core.TransactionStrategy;
 import io.nebis.spring.effects.DeclaredEffects;
 import io.nebis.spring.effects.WriteMark;
+import io.nebis.spring.jdbc.ExecutePlan.Marking;
 import io.nebis.spring.method.IdempotentMethod;
+import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -66,17 +68,21 @@ final class LocalTransactionStrategy implements TransactionStrategy {
             return null;
         }
         boolean transactional = transaction != null && transaction.writes();
+        if (declaresStartOrEnd(method)) {
+            return externalPlan(method, transactional);
+        }
         if (mode != null || !transactional || expectsOtherEffects(method)) {
             boolean hasOnlyInnerTransactions = method.effects() == DeclaredEffects.DATABASE && !transactional
                     && !method.returnsFuture();
-            return hasOnlyInnerTransactions && method.compat().writes().marksWrites() ? markingPlan(method)
-                    : new ExecutePlan(transactional, false, null, null);
+            return hasOnlyInnerTransactions && method.compat().writes().marksWrites()
+                    ? markingPlan(method, false, Marking.BEFORE_WRITES) : ExecutePlan.withoutMarks(transactional, false);
         }
         String obstacle = isOnRecordDatabase(method, transaction) ? obstacle(method, transaction) : ELSEWHERE;
         if (obstacle != null) {
             LOG.info("Operation '{}' commits its record after its transaction, because {}", method.name(), obstacle);
             boolean marks = method.effects() == DeclaredEffects.DATABASE && method.compat().writes().marksWrites();
-            return new ExecutePlan(true, !declared, marks ? NO_DATABASE : null, null);
+            return marks ? new ExecutePlan(true, false, Marking.BEFORE_WRITES, NO_DATABASE, null)
+                    : ExecutePlan.withoutMarks(true, !declared);
         }
         LOG.info("Operation '{}' commits its record in its transaction", method.name());
         return atomicPlan(method, transaction);
@@ -111,14 +117,61 @@ final class LocalTransactionStrategy implements TransactionStrategy {
                 || method.requestedSetting("transaction-hooks") != null;
     }
 
-    private ExecutePlan markingPlan(IdempotentMethod method) {
+    /** Returns whether a blocking "external" request says when its effects begin or end. */
+    private static boolean declaresStartOrEnd(IdempotentMethod method) {
+        boolean isDeclared = method.annotation().marksEffectStart() || !method.annotation().commitsIn().isEmpty();
+        boolean isPlainRequest = !method.isStep() && method.annotation().steps().length == 0 && !method.returnsFuture();
+        return method.effects() == DeclaredEffects.EXTERNAL && isDeclared && isPlainRequest
+                && method.compat().writes().marksWrites();
+    }
+
+    private ExecutePlan externalPlan(IdempotentMethod method, boolean transactional) {
+        if (method.annotation().marksEffectStart()) {
+            String obstacle = secondConnectionObstacle(method);
+            if (obstacle == null) {
+                return markingPlan(method, transactional, Marking.BEFORE_WRITES_AND_EFFECTS);
+            }
+            LOG.warn("Operation '{}' needs an operator after a crash even before markEffectStart(), because {}. Its "
+                    + "mark would need a second connection while a transaction is open (see "
+                    + "docs/reference/spring-transactions.md).", method.name(), obstacle);
+        }
+        return method.annotation().commitsIn().isEmpty() ? ExecutePlan.withoutMarks(transactional, false)
+                : markingPlan(method, transactional, Marking.BEFORE_METHOD);
+    }
+
+    /** Returns why open transactions could keep Nebis from getting a connection, or null. */
+    private String secondConnectionObstacle(IdempotentMethod method) {
+        NebisSettings known = settings.getIfAvailable();
+        if (known != null && known.takesPooledConnections("datasources." + dataSourceName(method))) {
+            return "Nebis borrows its connections from the application's pool";
+        }
+        DataSource borrowed = known == null ? null : known.borrowedPool(dataSourceName(method));
+        for (DataSource pool : borrowed != null ? List.of(borrowed)
+                : beans.getBeanProvider(DataSource.class).stream().toList()) {
+            try {
+                if (inspect(pool).mayBeBehindPooler()) {
+                    return "its database is behind a connection pooler";
+                }
+            } catch (SQLException | RuntimeException unavailable) {
+                LOG.debug("Operation '{}' cannot inspect this DataSource", method.name(), unavailable);
+                return "a DataSource could not be inspected, and may be behind a connection pooler";
+            }
+        }
+        return null;
+    }
+
+    private Database inspect(DataSource pool) {
+        return databases.computeIfAbsent(List.of(pool, pool), key -> Database.inspect(pool, pool));
+    }
+
+    private ExecutePlan markingPlan(IdempotentMethod method, boolean transactional, Marking marking) {
         WriteMark.RecordDatabase records = recordDatabase(method);
         CompletingMethod completing =
                 method.annotation().commitsIn().isEmpty() ? null : CompletingMethod.install(method, beans);
         if (completing != null && records == NO_DATABASE) {
             completing.unmarked();
         }
-        return new ExecutePlan(false, false, records, completing);
+        return new ExecutePlan(transactional, false, marking, records, completing);
     }
 
     private AtomicPlan atomicPlan(IdempotentMethod method, DeclaredTransaction transaction) {
@@ -157,7 +210,7 @@ final class LocalTransactionStrategy implements TransactionStrategy {
         String records = borrowed != null ? "" : recordLocation(dataSourceName(method));
         for (DataSource pool : borrowed != null ? List.of(borrowed) : sources) {
             try {
-                Database database = databases.computeIfAbsent(List.of(pool, pool), key -> Database.inspect(pool, pool));
+                Database database = inspect(pool);
                 boolean hasRecords = pool == borrowed || !records.isEmpty() && records.equals(database.location());
                 if (hasRecords && database.obstacle() == null) {
                     return database;

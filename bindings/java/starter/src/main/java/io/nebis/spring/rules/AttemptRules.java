@@ -170,11 +170,21 @@ public record AttemptRules(boolean retriesStepsByStatus, boolean freesWithoutEff
         boolean isTemporary =
                 facts.exit() == Exit.TEMPORARY_EXCEPTION || facts.has(Circumstance.TRANSIENT_DATABASE_FAILURE);
         return switch (facts.progress()) {
-            case COMPLETE -> isTemporary ? committed : null;
+            case COMPLETE -> isTemporary ? committed : afterCompletion(facts);
             case COMPLETE_WITH_LOST_REPLY -> committed;
             case OVERRUN -> new Decision(Certainty.UNKNOWN, Reason.HALF_DONE);
             case NOT_DECLARED, INCOMPLETE -> null;
         };
+    }
+
+    /** A bug is no answer to the request. Any other exception is, because no effect can follow that commit. */
+    private static Decision afterCompletion(Facts facts) {
+        if (facts.has(Circumstance.BUG)) {
+            return new Decision(Action.REPORT_COMMIT_TO_RETRIES, Certainty.DONE, Reason.COMPLETION);
+        }
+        boolean isExternal = facts.contract() == Contract.EXTERNAL || facts.contract() == Contract.BEFORE_EFFECT;
+        boolean isUndeclared = facts.declaration() == Declaration.NONE && facts.exit() == Exit.EXCEPTION;
+        return isExternal && isUndeclared ? new Decision(Certainty.REJECTED, Reason.COMPLETION) : null;
     }
 
     /** After a commit, a failure that says nothing about the request has stopped the rest of its work. */

@@ -16,12 +16,19 @@ public record Decision(Action action, Certainty certainty, Reason reason) {
         STORE,
         /** The caller and every retry learn only that the work has committed. */
         REPORT_COMMIT,
+        /** The caller gets its exception, and every retry learns only that the work has committed. */
+        REPORT_COMMIT_TO_RETRIES,
         /** A retry runs. */
         FREE,
         /** No retry runs until the record is settled, even if a transaction is rolled back. */
         HOLD,
         /** The engine's own settings say what a retry does. */
         LEAVE_TO_ENGINE;
+
+        /** Returns whether the record says only that the work has committed. */
+        public boolean storesOnlyCommit() {
+            return this == REPORT_COMMIT || this == REPORT_COMMIT_TO_RETRIES;
+        }
 
         /** Returns the action that follows from a certainty alone. */
         public static Action of(Certainty certainty) {

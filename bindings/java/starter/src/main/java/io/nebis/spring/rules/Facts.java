@@ -113,6 +113,8 @@ public record Facts(Contract contract, Exit exit, Declaration declaration, Trans
         RESUMED,
         /** A step has thrown the exception, or {@code final-exceptions} lists it. */
         EXPLAINED,
+        /** The exception is a library's, and the application has given it no meaning. See {@code Bugs}. */
+        BUG,
         /** Database work has failed in a way that says nothing about the request, such as a lock time-out. */
         TRANSIENT_DATABASE_FAILURE
     }

@@ -2,15 +2,51 @@
 package io.nebis.spring.web;
 
 import io.nebis.spring.IdempotentException;
+import java.lang.annotation.Annotation;
 import java.lang.reflect.Method;
 import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.springframework.beans.factory.BeanFactoryUtils;
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.stereotype.Controller;
+import org.springframework.util.ClassUtils;
+import org.springframework.web.ErrorResponse;
+import org.springframework.web.bind.annotation.ControllerAdvice;
 import org.springframework.web.bind.annotation.ExceptionHandler;
 import org.springframework.web.method.annotation.ExceptionHandlerMethodResolver;
 
 /** Examines an application's exception handlers, for Spring MVC and WebFlux. */
 public final class ExceptionHandlers {
     private ExceptionHandlers() { }
+
+    /** Returns whether Spring answers the exception with a 4xx status by itself. */
+    public static boolean hasClientStatus(Throwable failure) {
+        return failure instanceof ErrorResponse response && response.getStatusCode().is4xxClientError();
+    }
+
+    /**
+     * Returns the test whether a handler names an exception, and does not only catch everything. {@code controller} is
+     * null if any controller may get it.
+     */
+    public static Predicate<Throwable> named(ListableBeanFactory beans, Class<?> controller) {
+        Stream<Class<?>> controllers = controller != null ? Stream.of(controller) : typesWith(Controller.class, beans);
+        List<ExceptionHandlerMethodResolver> all = Stream.concat(controllers, typesWith(ControllerAdvice.class, beans))
+                .map(ExceptionHandlerMethodResolver::new).toList();
+        return failure -> all.stream().anyMatch(handlers -> {
+            Method handler = handlers.resolveMethodByExceptionType(failure.getClass());
+            return handler != null && Stream.of(RuntimeException.class, Exception.class)
+                    .noneMatch(general -> handler.equals(handlers.resolveMethodByExceptionType(general)));
+        });
+    }
+
+    private static Stream<Class<?>> typesWith(Class<? extends Annotation> annotation, ListableBeanFactory beans) {
+        return Stream.of(BeanFactoryUtils.beanNamesForAnnotationIncludingAncestors(beans, annotation))
+                .<Class<?>>map(beans::getType).filter(Objects::nonNull).map(ClassUtils::getUserClass);
+    }
 
     /**
      * Returns whether the failure's handler, which must exist, gets it only because it catches everything. A catch-all

@@ -210,6 +210,26 @@ class AttemptRulesTest {
     }
 
     @Test
+    void afterTheNamedCommitABugIsReportedToRetriesAndAnyOtherExceptionIsReplayed() {
+        Predicate<Case> failsAfterCommit = one -> one.isPlain() && one.exit == Exit.EXCEPTION
+                && one.writes == Writes.COMMITTED && one.transaction == TransactionEnd.COMMITTED
+                && Set.of(Contract.DATABASE, Contract.EXTERNAL, Contract.BEFORE_EFFECT).contains(one.contract);
+        checkWith(Set.of(Circumstance.BUG), Progress.COMPLETE, failsAfterCommit,
+                (one, decision) -> decision.action() == Action.REPORT_COMMIT_TO_RETRIES);
+        checkWith(Set.of(), Progress.COMPLETE, failsAfterCommit,
+                (one, decision) -> decision.certainty() == Certainty.REJECTED);
+        checkWith(Set.of(Circumstance.BUG), (one, decision) -> decision.certainty() == one.result());
+    }
+
+    @Test
+    void anEvidentEndIgnoresAllOtherFacts() {
+        Map.of(Circumstance.NOT_STARTED, Action.FREE, Circumstance.RECORD_NOT_WRITTEN, Action.FREE,
+                Circumstance.CANCELLED, Action.LEAVE_TO_ENGINE, Circumstance.UNEXAMINED_VALUE, Action.STORE)
+                .forEach((circumstance, action) -> checkWith(Set.of(circumstance, Circumstance.MAY_HOLD),
+                        (one, decision) -> decision.action() == action));
+    }
+
+    @Test
     void aHalfDoneRequestIsHeld() {
         Predicate<Case> committed = one -> one.isPlain() && one.contract == Contract.DATABASE
                 && one.writes == Writes.COMMITTED && one.transaction == TransactionEnd.COMMITTED;

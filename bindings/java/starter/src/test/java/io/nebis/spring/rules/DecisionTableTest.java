@@ -72,6 +72,8 @@ class DecisionTableTest {
         for (Circumstance circumstance : Circumstance.values()) {
             all.put("The circumstance " + circumstance, facts -> facts.with(circumstance, true));
         }
+        all.put("The circumstance BUG with the progress COMPLETE",
+                facts -> facts.with(Circumstance.BUG, true).with(Progress.COMPLETE));
         return all;
     }
 
