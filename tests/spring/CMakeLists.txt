@@ -40,7 +40,8 @@ nebis_junit_test(connections ${downstream} MODULES bridge-tests
 nebis_junit_test(transactions ${downstream} MODULES transaction-tests SERVERS mariadb mysql postgres)
 nebis_junit_test(applications ${downstream} MODULES application-tests reactive-tests kotlin-tests
                  SERVERS redis mariadb mysql postgres)
-nebis_junit_test(examples ${downstream} MODULES :nebis-example-steps :nebis-example-recipes SERVERS mysql rabbitmq)
+nebis_junit_test(examples ${downstream} MODULES :nebis-example-steps :nebis-example-recipes :nebis-example-notices
+                 SERVERS mysql postgres rabbitmq)
 # These servers use processor time even while they are idle.
 nebis_junit_test(brokers TAGS "(brokers | rocketmq | seata) & !long" LABEL integration PROCESSORS 2
                  SERVERS kafka rabbitmq rocketmq seata postgres)
@@ -56,7 +57,7 @@ function(nebis_module_test name)
     set_tests_properties(spring.${name} PROPERTIES FIXTURES_REQUIRED java)
 endfunction()
 
-nebis_module_test(crashes MODULE spring-test TAG crashes SERVERS redis mysql postgres)
+nebis_module_test(crashes MODULE spring-test TAG crashes SERVERS redis mysql postgres postgres-pgbouncer)
 nebis_module_test(entry_points MODULE :nebis-example-rpc TAG rpc SERVERS mariadb postgres rabbitmq seata)
 
 nebis_junit_test(brokers_long TAGS "brokers & long" LABEL long PROCESSORS 2 SERVERS kafka rabbitmq)

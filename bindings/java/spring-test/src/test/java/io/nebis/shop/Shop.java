@@ -6,10 +6,14 @@ import jakarta.persistence.Entity;
 import jakarta.persistence.GeneratedValue;
 import jakarta.persistence.Id;
 import jakarta.persistence.SequenceGenerator;
+import java.util.NoSuchElementException;
 import java.util.UUID;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.context.annotation.Bean;
+import org.springframework.http.ResponseEntity;
 import org.springframework.scheduling.annotation.EnableAsync;
+import org.springframework.web.bind.annotation.ExceptionHandler;
+import org.springframework.web.bind.annotation.RestControllerAdvice;
 
 /** The application under test. */
 @SpringBootApplication
@@ -18,6 +22,29 @@ public class Shop {
     static final String KEY = "Idempotency-Key";
 
     public record Envelope(int code) { }
+
+    /** A business answer. */
+    public static class Declined extends IllegalStateException {
+        private static final long serialVersionUID = 1;
+    }
+
+    /** Gives one exception of the JDK a meaning. */
+    @RestControllerAdvice(assignableTypes = Checkout.class)
+    static class Errors {
+        @ExceptionHandler(NoSuchElementException.class)
+        ResponseEntity<Void> notFound() {
+            return ResponseEntity.notFound().build();
+        }
+    }
+
+    /** Its catch-all gives none a meaning. It applies to no controller, because other tests need their exceptions. */
+    @RestControllerAdvice(assignableTypes = Errors.class)
+    static class CatchAll {
+        @ExceptionHandler({Exception.class, IllegalArgumentException.class})
+        ResponseEntity<Void> failed() {
+            return ResponseEntity.internalServerError().build();
+        }
+    }
 
     @Entity(name = "crash_orders")
     public static class Purchase {

@@ -23,6 +23,8 @@ final class Attempt {
     final List<NativeCall> sessionRecords = new CopyOnWriteArrayList<>();
     /** The protected methods that ran meanwhile on threads which the test does not follow. */
     final Set<String> unfollowed = ConcurrentHashMap.newKeySet();
+    /** The calls into clients whose own requests the test does not see. */
+    final Set<String> opaqueCalls = ConcurrentHashMap.newKeySet();
     final CountDownLatch clients;
     /** Why the request cannot be tested, or null. */
     volatile String unsupported;

@@ -52,7 +52,7 @@ final class BeanProbes implements BeanPostProcessor, SmartInitializingSingleton 
         ProxyFactory factory = new ProxyFactory(bean);
         factory.setProxyTargetClass(!isFinal);
         factory.addAdvice((MethodInterceptor) call -> ReflectionUtils.isObjectMethod(call.getMethod()) ? call.proceed()
-                : probes.<Object, Throwable>call(type.getSimpleName() + "." + call.getMethod().getName() + "()",
+                : probes.<Object, Throwable>opaqueCall(type.getSimpleName() + "." + call.getMethod().getName() + "()",
                         call::proceed, failure -> asDeclared(failure, call.getMethod())));
         probed.addAll(matching);
         Object proxy = factory.getProxy(beans.getBeanClassLoader());

@@ -14,7 +14,7 @@ import org.springframework.util.Assert;
 /** One request, and the effects that it must have exactly once. End with {@link #verify}. */
 public final class CrashPlan {
     /** What a counter must do for one request. */
-    enum Expected { ONCE, AT_MOST_ONCE, UNCHANGED }
+    enum Expected { ONCE, AT_MOST_ONCE, AT_LEAST_ONCE, UNCHANGED }
 
     record Counter(Callable<? extends Number> read, Expected expected) { }
 
@@ -24,9 +24,10 @@ public final class CrashPlan {
     final Map<String, Counter> counters = new LinkedHashMap<>();
     Callable<String> keys = () -> UUID.randomUUID().toString();
     CrashTest.Action setUp = key -> { };
-    /** These five are null unless the test sets them. */
+    /** These six are null unless the test sets them. */
     Predicate<CrashTest.Answer> isSuccess;
     CrashTest.SecondKey secondKey;
+    CrashTest.Action otherWay;
     CrashTest.Action anotherUser;
     CrashTest.Action beginRefusal;
     CrashTest.Action endRefusal;
@@ -48,6 +49,11 @@ public final class CrashPlan {
     /** Adds an effect that a fault may lose but never double, such as a best-effort mail. */
     public CrashPlan optionalEffect(String name, Callable<? extends Number> counter) {
         return add(name, counter, Expected.AT_MOST_ONCE);
+    }
+
+    /** Adds an effect that a fault may repeat but never lose, such as a notice. It may also precede a rollback. */
+    public CrashPlan repeatableEffect(String name, Callable<? extends Number> counter) {
+        return add(name, counter, Expected.AT_LEAST_ONCE);
     }
 
     /** Adds a number that the request must leave as it was, such as the stock after a declined card. */
@@ -97,6 +103,15 @@ public final class CrashPlan {
     /** The same for a request that takes its order from its key. The action sends that order with the second key. */
     public CrashPlan twoKeys(CrashTest.SecondKey sameOrder) {
         secondKey = Objects.requireNonNull(sameOrder, "sameOrder");
+        return this;
+    }
+
+    /**
+     * Also completes the order in another way, such as by the return page beside a webhook. The test sends both in
+     * either order and at once, and expects one effect. The action gets the same key as the request.
+     */
+    public CrashPlan twoWays(CrashTest.Action sameOrder) {
+        otherWay = Objects.requireNonNull(sameOrder, "sameOrder");
         return this;
     }
 

@@ -56,6 +56,6 @@ public final class CrashTest {
 
     /** Shows the test a call to another system that it cannot see by itself, such as one in a mock's answer. */
     public <T> T call(String name, Supplier<T> call) {
-        return probes.call(name, call::get, UncheckedIOException::new);
+        return probes.opaqueCall(name, call::get, UncheckedIOException::new);
     }
 }

@@ -82,6 +82,14 @@ final class Evidence {
         }
     }
 
+    static void checkOtherWay(Reply reply, Counts effects, Counts clean) {
+        if (!effects.equals(clean)) {
+            throw new CannotJudge("a prepared order that was sent only by the action of twoWays() got \"" + reply
+                    + "\" with " + effects + ", and not " + clean + ". That action must complete the order by itself",
+                    causeOf(reply));
+        }
+    }
+
     static void checkCountersMove(Counts clean, List<Scenarios.Interruption> interruptions) {
         if (clean.nonZero().isEmpty() && interruptions.stream().flatMap(one -> Stream.of(one.atDeath(), one.effects()))
                 .allMatch(counts -> counts == null || counts.nonZero().isEmpty())) {

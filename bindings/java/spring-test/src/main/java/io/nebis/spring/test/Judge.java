@@ -3,6 +3,7 @@ package io.nebis.spring.test;
 
 import io.nebis.spring.RejectedException;
 import io.nebis.spring.effects.DeclaredEffects;
+import io.nebis.spring.method.IdempotentMethod;
 import io.nebis.spring.test.CrashReport.Verdict;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -15,6 +16,11 @@ import java.util.stream.Stream;
 
 /** Compares a scenario with the clean run. It names a remedy only for a cause that the test has observed. */
 final class Judge {
+    static final String TWO_KEYS_REMEDY = "Each key has its own record. Make the order's id the key, or change the "
+            + "order's state with a conditional UPDATE before the effect.";
+    static final String TWO_WAYS_REMEDY = "Each method has its own records. Let both ways call one protected method "
+            + "whose key is the order's id, or change the order's state with a conditional UPDATE before the effect.";
+
     private final CrashPlan plan;
     private final Counts clean;
     private final Attempt cleanRun;
@@ -74,12 +80,18 @@ final class Judge {
                 + "IdempotentCallerResolver if Nebis does not know your login.");
     }
 
-    CrashReport.Row twoKeys(String scenario, Reply second, Counts effects) {
+    CrashReport.Row twoRequests(String scenario, Reply second, Counts effects, String remedy) {
         Verdict verdict =
                 !doubled(effects).isEmpty() ? Verdict.DOUBLED : lacksEffect(effects) ? Verdict.LOST : Verdict.OK;
-        return row(scenario, "", new Client.Retries(second), effects, verdict, verdict != Verdict.DOUBLED ? ""
-                : "Each key has its own record. Make the order's id the key, or change the order's state with a "
-                + "conditional UPDATE before the effect.");
+        return row(scenario, "", new Client.Retries(second), effects, verdict,
+                verdict == Verdict.DOUBLED ? remedy : "");
+    }
+
+    /** The first request may still be open, so only a doubled effect counts. */
+    CrashReport.Row afterError(Scenarios.Interruption one, String what, Reply second, Counts effects, String remedy) {
+        return row(one.faults().get(0) + ", then " + what, one.point().line(), new Client.Retries(second), effects,
+                isDoubledWhileOpen(effects) ? Verdict.DOUBLED : Verdict.OK,
+                remedy + " Keep that state after an error, unless the effect is undone.");
     }
 
     /** Returns a row if any run has written after the transaction that its method declares as the last. */
@@ -111,7 +123,7 @@ final class Judge {
     CrashReport.Row refused(Client.Retries retries, Counts effects) {
         Reply last = retries.last();
         Verdict verdict = last.needsOperator() ? Verdict.STUCK : verdictOf(last, effects, false);
-        boolean isKept = retries.first().isFinal() && effects.nonZero().isEmpty();
+        boolean isKept = retries.first().isFinal() && !hasEffect(effects);
         return row("refused, then allowed", "", retries, effects, verdict,
                 isKept ? "The refusal keeps its key, so the retry does not run." : "");
     }
@@ -156,7 +168,7 @@ final class Judge {
             boolean misleads = isFalseFailure(last, effects) || missesRecord(last);
             return keepsFailing && !isExpected || misleads ? Verdict.STUCK : Verdict.OK;
         }
-        if (isRefusedOnPurpose && effects.nonZero().isEmpty()) {
+        if (isRefusedOnPurpose && !hasEffect(effects)) {
             return Verdict.UNDONE;
         }
         return keepsFailing ? Verdict.STUCK : Verdict.LOST;
@@ -169,18 +181,31 @@ final class Judge {
                 && (meaning == Successes.Meaning.FAILURE || meaning == Successes.Meaning.DIFFERENT);
     }
 
-    /** A held request may stand anywhere on its path, even where a net counter is beyond its final value. */
     private Verdict verdictWhileHeld(Counts effects) {
-        Predicate<String> isOffPath = name -> path.stream().allMatch(left -> effects.minus(left).sign(name) != 0);
-        if (doubled(effects).stream().anyMatch(isOffPath)) {
+        if (isDoubledWhileOpen(effects)) {
             return Verdict.DOUBLED;
         }
         return isHalfWritten(effects) ? Verdict.STUCK : Verdict.OPERATOR;
     }
 
+    /** An open request may stand anywhere on its path, even where a net counter is beyond its final value. */
+    private boolean isDoubledWhileOpen(Counts effects) {
+        Predicate<String> isOffPath = name -> path.stream().allMatch(left -> effects.minus(left).sign(name) != 0);
+        return doubled(effects).stream().anyMatch(isOffPath);
+    }
+
+    /** A repeatable effect may precede a rollback, so it does not show that anything was done. */
+    private boolean hasEffect(Counts effects) {
+        return !effects.nonZero().stream().allMatch(this::isRepeatable);
+    }
+
+    private boolean isRepeatable(String name) {
+        return plan.counters.get(name).expected() == CrashPlan.Expected.AT_LEAST_ONCE;
+    }
+
     /** An operator can settle such a request neither as done nor as not done. */
     private boolean isHalfWritten(Counts effects) {
-        return isOneDatabaseMethod() && !effects.nonZero().isEmpty() && lacksEffect(effects);
+        return isOneDatabaseMethod() && hasEffect(effects) && lacksEffect(effects);
     }
 
     /** After a failure, the application has chosen to end the request, and has told its client. */
@@ -204,7 +229,8 @@ final class Judge {
 
     private List<String> doubled(Counts effects) {
         Counts excess = effects.minus(clean);
-        return excess.nonZero().stream().filter(name -> excess.sign(name) != -clean.sign(name)).toList();
+        return excess.nonZero().stream().filter(name -> excess.sign(name) != -clean.sign(name))
+                .filter(name -> !isRepeatable(name)).toList();
     }
 
     private List<String> missing(Counts effects) {
@@ -231,10 +257,31 @@ final class Judge {
             case STUCK -> remedyForStuck(one.retries().last(), one.effects());
             case LOCKED -> "The dead attempt still held " + one.heldLock() + ". A real kill frees a Java lock, but "
                     + "nothing in Redis or a table. For a Java lock, add allowJavaLocks().";
-            case OPERATOR -> "The outcome stays unknown until an operator or an outcomeResolver settles it.";
+            case OPERATOR -> "The outcome stays unknown until an operator or an outcomeResolver settles it."
+                    + declarationAgainstOperator(one);
             case UNDONE -> "The request was refused, and nothing of it remains. The client needs a new key.";
             case OK -> "";
         };
+    }
+
+    /** Returns the declaration with which this point would need no operator, or an empty text. */
+    private String declarationAgainstOperator(Scenarios.Interruption one) {
+        IdempotentMethod method = cleanRun.calls.get(0).method;
+        if (method == null || Methods.hasSteps(method)) {
+            return "";
+        }
+        String name = Methods.nameOf(method);
+        boolean isExternal = method.effects() == DeclaredEffects.EXTERNAL;
+        if (isExternal && one.effects().nonZero().isEmpty() && !method.annotation().marksEffectStart()) {
+            return " Nothing had happened yet. Set marksEffectStart on " + name + ", and call markEffectStart() just "
+                    + "before its outside effect.";
+        }
+        if (one.attempt().hasCommitted && one.effects().equals(clean) && method.annotation().commitsIn().isEmpty()) {
+            return " Everything was done. If no effect follows the last commit of " + name + ", name that transaction "
+                    + "in commitsIn.";
+        }
+        return !isExternal ? "" : " If the outside effect of " + name + " is a notice that may be repeated or lost, "
+                + "declare effects = \"database\" (see docs/recipes/notice.md).";
     }
 
     private String remedyForStuck(Reply last, Counts effects) {
@@ -261,7 +308,8 @@ final class Judge {
         }
         return !cause.isInDatabaseMethod() || cause.kind() == Point.Kind.AFTER_SQL ? ""
                 : "A rollback of " + Methods.nameOf(cause.owner()) + " does not undo '" + name
-                        + "'. Declare effects = \"external\", or give it a step.";
+                        + "'. Declare effects = \"external\", or give it a step. If it may be repeated, count it with "
+                        + "repeatableEffect().";
     }
 
     private String remedyForFalseSuccess(Scenarios.Success success, Scenarios.Interruption one) {

@@ -36,6 +36,12 @@ final class Notes {
             notTried("two keys for one order, as from two tabs or two events; add twoKeys() "
                     + "if they must have one effect");
         }
+        if (plan.otherWay == null) {
+            notTried("a second way of completing the order, such as a return page beside a webhook; add twoWays()");
+        }
+        clean.opaqueCalls.stream().sorted().forEach(name -> notTried("retries inside " + name + ", because the test "
+                + "injects its faults outside that call. A client that repeats a call after a timeout must send the "
+                + "same key each time"));
         if (plan.beginRefusal == null) {
             notTried("a refusal that later ends, such as an empty wallet; add refusal()");
         }

@@ -96,6 +96,14 @@ final class Probes implements CrashHooks {
         return reply;
     }
 
+    /** The same for a client that may send several requests in one call. */
+    <T, E extends Throwable> T opaqueCall(String name, Work<T, E> call, Function<IOException, E> asFailure) throws E {
+        if (isProbing()) {
+            thread().attempt.opaqueCalls.add(name);
+        }
+        return call(name, call, asFailure);
+    }
+
     @Override
     public Connection probe(Connection connection, Class<?> declared) {
         return thread() == null ? connection : ProbedConnection.wrap(connection, declared, this);

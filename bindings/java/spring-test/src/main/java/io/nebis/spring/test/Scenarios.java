@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /** One run of a crash test. Each scenario has a new key, and ends before the next one starts. */
@@ -64,10 +65,17 @@ final class Scenarios {
             }
             if (hasPassed()) {
                 twoKeys();
+                twoWays();
                 refusal();
                 interruptEverywhere(learned.points());
                 judge.learnFrom(interruptions);
                 interruptions.stream().map(judge::interrupted).forEach(rows::add);
+                if (plan.secondKey != null) {
+                    afterErrors("a second key", this::withSecondKey, Judge.TWO_KEYS_REMEDY);
+                }
+                if (plan.otherWay != null) {
+                    afterErrors("the other way", () -> plan.otherWay, Judge.TWO_WAYS_REMEDY);
+                }
                 Evidence.checkCountersMove(clean, interruptions);
                 notes.warnOfFalseFailures(judge, interruptions);
                 checkStillWorks();
@@ -78,12 +86,17 @@ final class Scenarios {
             notes.describe(plan, learned, successes, interruptions);
             String methods = Reply.of(learned).outermost().filter(call -> call.method != null)
                     .map(call -> Methods.nameOf(call.method)).distinct().collect(Collectors.joining(" and "));
-            return new CrashReport(String.format(Locale.ROOT, "%s, %d scenarios in %.1f s. A clean run has %s.",
-                    methods, rows.size(), Duration.between(started, Instant.now()).toMillis() / 1000.0, clean),
-                    rows, notes.lines(), hasPassed());
+            return new CrashReport(String.format(Locale.ROOT, "%s, %d scenarios in %.1f s%s. A clean run has %s.",
+                    methods, rows.size(), Duration.between(started, Instant.now()).toMillis() / 1000.0,
+                    describeOperatorPoints(), clean), rows, notes.lines(), hasPassed());
         } finally {
             client.close();
         }
+    }
+
+    private String describeOperatorPoints() {
+        long count = rows.stream().filter(row -> row.verdict() == CrashReport.Verdict.OPERATOR).count();
+        return count == 0 ? "" : ", of which " + count + (count == 1 ? " needs" : " need") + " an operator";
     }
 
     List<Interruption> interruptions() {
@@ -144,7 +157,45 @@ final class Scenarios {
             }
             client.send(plan.request, order);
             Reply second = client.send(other, order);
-            rows.add(judge.twoKeys(atOnce ? "two keys at once" : "two keys in turn", second, since(before)));
+            rows.add(judge.twoRequests(atOnce ? "two keys at once" : "two keys in turn", second, since(before),
+                    Judge.TWO_KEYS_REMEDY));
+        }
+    }
+
+    private void twoWays() {
+        if (plan.otherWay == null) {
+            return;
+        }
+        String order = newKey();
+        Counts before = client.count();
+        Evidence.checkOtherWay(client.send(plan.otherWay, order), since(before), clean);
+        rows.add(judge.twoRequests("the other way first", client.send(plan.request, order), since(before),
+                Judge.TWO_WAYS_REMEDY));
+        for (boolean atOnce : List.of(false, true)) {
+            order = newKey();
+            before = client.count();
+            if (atOnce) {
+                client.sendInLockstep(plan.request, plan.otherWay, order);
+            }
+            client.send(plan.request, order);
+            rows.add(judge.twoRequests(atOnce ? "both ways at once" : "the other way second",
+                    client.send(plan.otherWay, order), since(before), Judge.TWO_WAYS_REMEDY));
+        }
+    }
+
+    /** A sender who has got an error may try the same order with a new key, or in another way. */
+    private void afterErrors(String what, Supplier<CrashTest.Action> other, String remedy) {
+        for (Interruption one : interruptions) {
+            if (one.faults().size() > 1 || one.attempt().isDead() || !Reply.of(one.attempt()).isFailure()) {
+                continue;
+            }
+            showProgress(one.faults().get(0));
+            String order = newKey();
+            Counts before = client.count();
+            client.send(plan.request, order, one.faults(), 1);
+            Reply second = client.send(other.get(), order);
+            rows.add(judge.afterError(one, what, second, since(before), remedy));
+            client.retry(order); // leaves no request open that a callback would finish during a later scenario
         }
     }
 

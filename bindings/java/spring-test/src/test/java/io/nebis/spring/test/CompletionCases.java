@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import io.nebis.jni.SimulatedCrash;
 import io.nebis.shop.Checkout;
 import io.nebis.shop.Services;
+import io.nebis.shop.Shop;
 import io.nebis.spring.IdempotentContext;
 import io.nebis.spring.IdempotentException;
 import io.nebis.spring.core.Execution;
@@ -16,9 +17,11 @@ import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.NoSuchElementException;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import org.hibernate.LazyInitializationException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -27,9 +30,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.dao.CannotAcquireLockException;
 import org.springframework.dao.DataAccessException;
+import org.springframework.dao.EmptyResultDataAccessException;
 import org.springframework.dao.QueryTimeoutException;
+import org.springframework.http.HttpStatus;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.web.server.ResponseStatusException;
 
 /** What the mark proves about a COMMIT that lost its reply, and about the transaction that completes a request. */
 @Tag("crashes")
@@ -56,16 +62,20 @@ abstract class CompletionCases extends WriteMarkCases {
 
     /** Returns what a retry gets if the attempt dies after this work. */
     private String afterDeath(Runnable work) {
+        return afterDeath(checkout::run, work);
+    }
+
+    static String afterDeath(Consumer<String> method, Runnable work) {
         CompletableFuture<String> retry = new CompletableFuture<>();
         String key = UUID.randomUUID().toString();
         Services.BODY.set(unused -> {
             work.run();
             SimulatedCrash.kill(((Execution) IdempotentContext.current()).call());
             Services.BODY.set(again -> { });
-            retry.complete(CompletableFuture.supplyAsync(() -> answer(checkout::run, key),
+            retry.complete(CompletableFuture.supplyAsync(() -> answer(method, key),
                     task -> new Thread(task).start()).join());
         });
-        answer(checkout::run, key);
+        answer(method, key);
         return retry.getNow(null);
     }
 
@@ -97,10 +107,26 @@ abstract class CompletionCases extends WriteMarkCases {
 
     @Test
     void aBusinessExceptionAfterTheNamedCommitIsReplayed() {
-        assertThat(answers(checkout::run, () -> {
-            orders.run(this::write);
-            throw new IllegalStateException("declined");
-        })).containsExactly("IllegalStateException", "IllegalStateException");
+        for (RuntimeException answer : List.of(new Shop.Declined(), new NoSuchElementException(),
+                new ResponseStatusException(HttpStatus.CONFLICT))) {
+            String name = answer.getClass().getSimpleName();
+            assertThat(answers(checkout::run, () -> {
+                orders.run(this::write);
+                throw answer;
+            })).containsExactly(name, name);
+        }
+    }
+
+    @Test
+    void aBugAfterTheNamedCommitReachesOnlyTheFirstCaller() {
+        for (RuntimeException bug : List.of(new NullPointerException(), new IllegalArgumentException(),
+                new LazyInitializationException("no session"), new EmptyResultDataAccessException(1),
+                new ResponseStatusException(HttpStatus.BAD_GATEWAY))) {
+            assertThat(answers(checkout::run, () -> {
+                orders.run(this::write);
+                throw bug;
+            })).containsExactly(bug.getClass().getSimpleName(), "done-not-stored");
+        }
     }
 
     @Test

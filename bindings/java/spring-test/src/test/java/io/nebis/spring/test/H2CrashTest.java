@@ -10,6 +10,7 @@ import com.zaxxer.hikari.HikariDataSource;
 import io.nebis.shop.Senders;
 import io.nebis.shop.Services;
 import io.nebis.shop.Shop;
+import io.nebis.spring.IdempotentContext;
 import io.nebis.spring.test.CrashReport.Verdict;
 import java.time.Duration;
 import java.util.Set;
@@ -32,7 +33,7 @@ import org.springframework.security.core.context.SecurityContextHolder;
 import org.springframework.util.Assert;
 
 @SpringBootTest(classes = Shop.class)
-class H2CrashTest extends CompletionCases {
+class H2CrashTest extends EffectMarkCases {
     @Autowired HikariDataSource pool;
     @Autowired Senders senders;
 
@@ -119,6 +120,52 @@ class H2CrashTest extends CompletionCases {
         assertThat(scenarios(report, inTurn)).contains("two keys in turn");
         assertThat(scenarios(report, atOnce)).contains("two keys at once");
         assertThat(report.toString()).doesNotContain("add twoKeys()");
+    }
+
+    @Test
+    void anErrorThatGivesTheBasketBackLetsASecondKeyBuyAgain() {
+        Set<String> baskets = ConcurrentHashMap.newKeySet();
+        AtomicReference<String> basket = new AtomicReference<>();
+        Services.BODY.set(key -> {
+            if (!baskets.remove(basket.get())) {
+                throw new Shop.Declined();
+            }
+            try {
+                IdempotentContext.current().markEffectStart();
+                write();
+                mailer.send(key);
+            } catch (RuntimeException failure) {
+                baskets.add(basket.get());
+                throw failure;
+            }
+        });
+        CrashReport report = counting(crashTest.of(payments::run), "points").given(key -> {
+            basket.set(key);
+            baskets.add(key);
+        }).twoKeys().run();
+        assertThat(scenarios(report, Verdict.OK)).contains("two keys in turn", "two keys at once");
+        assertThat(scenarios(report, Verdict.DOUBLED)).contains("fail before Mailer.send(), then a second key");
+        assertThat(report.notes()).anyMatch(note -> note.contains("retries inside Mailer.send()"));
+    }
+
+    @Test
+    void twoWaysOfCompletingOneOrderMustHaveOneEffect() {
+        CrashPlan plan = running(services::save);
+        assertThat(plan.verify().toString()).contains("add twoWays()");
+        CrashReport report = plan.twoWays(services::place).run();
+        assertThat(scenarios(report, Verdict.DOUBLED))
+                .contains("the other way first", "the other way second", "both ways at once");
+        assertThat(report.toString()).contains("Each method has its own records").doesNotContain("add twoWays()");
+        assertThat(scenarios(plan.twoWays(services::run).verify(), Verdict.OK))
+                .contains("fail before commit, then the other way");
+        assertCannotJudge(plan.twoWays(order -> { }), "must complete the order by itself");
+    }
+
+    @Test
+    void aRepeatableEffectMayBeDoubledButNotLost() {
+        plan("mailInTransaction", "orders").repeatableEffect("mails", mailer.sent::size).forbidOperator().verify();
+        assertThat(scenarios(plan("mailAfterCommit", "orders").repeatableEffect("mails", mailer.sent::size).run(),
+                Verdict.LOST)).contains("die after commit");
     }
 
     @Test

@@ -21,7 +21,7 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 @SpringBootTest(classes = Shop.class, properties = {"spring.datasource.url=jdbc:mysql://${NEBIS_TEST_MYSQL}/app",
     "spring.datasource.username=app", "spring.datasource.password=app-secret",
     "spring.datasource.type=com.alibaba.druid.pool.DruidDataSource"})
-class MysqlCrashTest extends CompletionCases {
+class MysqlCrashTest extends EffectMarkCases {
     @PersistenceContext EntityManager entities;
 
     @Test

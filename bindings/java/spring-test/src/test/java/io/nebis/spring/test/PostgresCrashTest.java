@@ -28,7 +28,7 @@ import org.springframework.test.context.ActiveProfiles;
 /** With a real port, and with Redis as the lock service. */
 @SpringBootTest(classes = Shop.class, webEnvironment = SpringBootTest.WebEnvironment.RANDOM_PORT)
 @ActiveProfiles("postgres")
-class PostgresCrashTest extends CompletionCases {
+class PostgresCrashTest extends EffectMarkCases {
     @Autowired TestRestTemplate http;
 
     /** A request that waits in the other process, and what its simulated death gave. */
@@ -85,7 +85,8 @@ class PostgresCrashTest extends CompletionCases {
         List<Death> deaths = new ArrayList<>();
         Map.of("bankInTransaction", "orders charges", "claimInside", "orders points", "twoTransactions",
                 "orders points", "aboveService", "orders", "completed", "orders", "checkout",
-                "orders charges parcels").forEach((path, counters) -> {
+                "orders charges parcels", "paid", "points charges", "paidAboveService", "points charges")
+                .forEach((path, counters) -> {
                     Scenarios scenarios = new Scenarios(plan(path, counters));
                     scenarios.run();
                     scenarios.interruptions().stream().filter(one -> one.attempt().isDead())
