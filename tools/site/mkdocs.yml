@@ -38,6 +38,7 @@ nav:
       - docs/recipes/README.md
       - docs/recipes/form.md
       - docs/recipes/order.md
+      - docs/recipes/notice.md
       - docs/recipes/webhook.md
       - docs/recipes/refund.md
       - docs/recipes/stock.md
@@ -163,6 +164,7 @@ nav:
       - docs/recipes/README.zh.md
       - docs/recipes/form.zh.md
       - docs/recipes/order.zh.md
+      - docs/recipes/notice.zh.md
       - docs/recipes/webhook.zh.md
       - docs/recipes/refund.zh.md
       - docs/recipes/stock.zh.md

@@ -3,7 +3,6 @@ package io.nebis.example.guide;
 
 import io.nebis.example.guide.Shop.BankClient;
 import io.nebis.example.guide.Shop.Charge;
-import io.nebis.example.guide.Shop.Messages;
 import io.nebis.example.guide.Shop.NewOrder;
 import io.nebis.example.guide.Shop.Order;
 import io.nebis.example.guide.Shop.Orders;
@@ -23,7 +22,6 @@ import org.springframework.transaction.annotation.Transactional;
 class Basics {
     @Autowired private Orders orders;
     @Autowired private BankClient bank;
-    @Autowired private Messages messages;
 
     // [create]
     @Transactional
@@ -44,18 +42,6 @@ class Basics {
         // [/declined]
         return new Receipt(true, null);
     }
-
-    // [effect-start]
-    @Transactional
-    @Idempotent(bizType = "placeOrder", effects = Effects.EXTERNAL, marksEffectStart = true,
-            keyFromHeader = "Idempotency-Key")
-    public Order place(NewOrder request) {
-        Order order = orders.save(request);
-        IdempotentContext.current().markEffectStart();
-        messages.send(order);
-        return order;
-    }
-    // [/effect-start]
 
     // [resolver]
     @Bean

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.example.shop;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import io.nebis.example.shop.webhook.Notice;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -47,9 +49,21 @@ class FakeProvider implements DynamicPropertyRegistrar, AutoCloseable {
         return TRANSFERS.values().stream().filter(one -> one.kind().equals(kind)).map(Transfer::cents).toList();
     }
 
+    /** The payment "pay-X" has paid 500 cents for the top-up X. */
+    private static void describePayment(HttpExchange exchange, String id) throws IOException {
+        byte[] notice = new ObjectMapper().writeValueAsBytes(new Notice(id, "PAID", id.substring(4), 500, 0));
+        exchange.getResponseHeaders().add("Content-Type", "application/json");
+        exchange.sendResponseHeaders(200, notice.length);
+        exchange.getResponseBody().write(notice);
+    }
+
     private void answer(HttpExchange exchange) throws IOException {
         try (exchange) {
             String[] path = exchange.getRequestURI().getPath().split("/");
+            if ("payments".equals(path[1])) {
+                describePayment(exchange, path[2]);
+                return;
+            }
             if ("blocked".equals(path[2])) {
                 exchange.sendResponseHeaders(402, -1);
                 return;

@@ -2,6 +2,7 @@
 package io.nebis.example.shop;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.springframework.test.web.servlet.request.MockMvcRequestBuilders.get;
 import static org.springframework.test.web.servlet.request.MockMvcRequestBuilders.post;
 
 import io.nebis.example.shop.webhook.Notice;
@@ -34,8 +35,11 @@ class WebhookTest extends ShopFixture {
 
     @Test
     void noCrashDoublesOrLosesAPayment() {
-        crashTest.of(key -> deliver(key, "PAID", SECRET)).given(this::topUp).effect("balance", this::balance)
-                .forbidOperator().verify();
+        // [two-ways]
+        crashTest.of(key -> deliver(key, "PAID", SECRET)).given(this::topUp)
+                .twoWays(key -> web.perform(get("/payments/return?paymentId=pay-" + key).sessionAttr("userId", "ann")))
+                .effect("balance", this::balance).forbidOperator().verify();
+        // [/two-ways]
     }
 
     @Test

@@ -1,0 +1,8 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.example.notices;
+
+import org.springframework.boot.test.context.SpringBootTest;
+
+@SpringBootTest(properties = {"spring.datasource.url=jdbc:mysql://${NEBIS_TEST_MYSQL}/app",
+    "spring.datasource.username=app", "spring.datasource.password=app-secret", "logging.level.root=off"})
+class MysqlNoticeTest extends NoticeCases { }

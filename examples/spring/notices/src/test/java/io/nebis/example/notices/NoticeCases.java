@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.example.notices;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.nebis.spring.test.AutoConfigureCrashTest;
+import io.nebis.spring.test.CrashPlan;
+import io.nebis.spring.test.CrashReport;
+import io.nebis.spring.test.CrashTest;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Import;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.modulith.events.IncompleteEventPublications;
+import org.springframework.test.annotation.DirtiesContext;
+
+@AutoConfigureCrashTest(calls = {Messenger.class, Bank.class})
+@Import(NoticeCases.Fakes.class)
+@DirtiesContext
+abstract class NoticeCases {
+    private static final AtomicInteger MESSAGES = new AtomicInteger();
+    private static final AtomicInteger CHARGES = new AtomicInteger();
+
+    @Autowired CrashTest crashTest;
+    @Autowired JdbcTemplate jdbc;
+    @Autowired Orders orders;
+    @Autowired IncompleteEventPublications publications;
+
+    static class Fakes {
+        @Bean
+        Messenger messenger() {
+            return orderId -> MESSAGES.incrementAndGet();
+        }
+
+        @Bean
+        Bank bank() {
+            return orderId -> CHARGES.incrementAndGet();
+        }
+    }
+
+    private long count(String rows) {
+        return jdbc.queryForObject("SELECT count(*) FROM " + rows, Long.class);
+    }
+
+    private CrashPlan plan(CrashTest.Action request) {
+        return crashTest.of(request).effect("orders", () -> count("notice_orders"));
+    }
+
+    /** Delivers the outstanding events first, as a restart would. */
+    private long inboxAfterRestart() {
+        publications.resubmitIncompletePublications(any -> true);
+        await().atMost(Duration.ofMinutes(2)).pollDelay(Duration.ZERO)
+                .until(() -> count("EVENT_PUBLICATION WHERE COMPLETION_DATE IS NULL") == 0);
+        return count("notice_inbox");
+    }
+
+    @Test
+    void aNoticeThatMayBeRepeatedIsNeverLost() {
+        plan(orders::place).repeatableEffect("messages", MESSAGES::get).forbidOperator().verify();
+    }
+
+    @Test
+    void aNoticeThatMayBeLostIsNeverRepeated() {
+        plan(orders::placeQuietly).optionalEffect("messages", MESSAGES::get).forbidOperator().verify();
+    }
+
+    @Test
+    void aPublishedNoticeArrivesOnceAlsoIfItIsDeliveredAgain() {
+        plan(orders::placeAndPublish).effect("notices", this::inboxAfterRestart).forbidOperator().verify();
+        long notices = inboxAfterRestart();
+        jdbc.update("UPDATE EVENT_PUBLICATION SET COMPLETION_DATE = NULL");
+        assertThat(inboxAfterRestart()).isEqualTo(notices);
+    }
+
+    @Test
+    void aPaymentNeedsAnOperatorOnlyBetweenItsMarkAndItsCommit() {
+        CrashReport report = plan(orders::placeAndPay).effect("charges", CHARGES::get).verify();
+        assertThat(report.rows()).filteredOn(row -> row.verdict() != CrashReport.Verdict.OK)
+                .extracting(row -> row.scenario().replaceFirst("die |fail ", ""))
+                .containsOnly("before Bank.charge()", "after Bank.charge()", "at the return of placeAndPay()",
+                        "before commit");
+    }
+}
