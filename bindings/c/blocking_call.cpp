@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "blocking_call.hpp"
 
-#include "base/futex.hpp"
+#include "base/platform/futex.hpp"
 #include "own_transaction.hpp"
 
 #include <utility>

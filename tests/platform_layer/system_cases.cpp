@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The functions of src/base/platform, and the parts of the C++ runtime on which the engine relies.
-#include "base/futex.hpp"
 #include "base/per_thread.hpp"
 #include "base/platform/files.hpp"
+#include "base/platform/futex.hpp"
 #include "base/platform/process.hpp"
 #include "base/platform/program_name.hpp"
 #include "base/platform/ready_signal.hpp"

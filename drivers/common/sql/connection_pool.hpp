@@ -2,7 +2,7 @@
 #pragma once
 
 #include "nebis/store.hpp"
-#include "sql/server_activity.hpp"
+#include "sql/activity/server_activity.hpp"
 #include "toolkit/user_watch.hpp"
 
 #include <algorithm>

@@ -3,9 +3,9 @@
 
 #include "nebis/admin_store.hpp"
 #include "nebis/key_check.hpp"
+#include "sql/activity/server_activity.hpp"
 #include "sql/plain_session.hpp"
 #include "sql/schema_checks.hpp"
-#include "sql/server_activity.hpp"
 
 #include <atomic>
 #include <memory>

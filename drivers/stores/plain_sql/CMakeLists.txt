@@ -14,7 +14,7 @@ configure_file(schema/files.cpp.in files.cpp @ONLY)
 # Part of libnebis_core.a, so that a program which links the MySQL driver by hand needs no further library.
 nebis_core_part(store_plain_sql
     SOURCES admin.cpp database.cpp detection.cpp dialect.cpp failures.cpp locks.cpp maintenance.cpp parameters.cpp plain_store.cpp
-            mysql_claim.cpp quick_claim.cpp rewriter.cpp session.cpp session_settings.cpp settings.cpp table.cpp transaction.cpp write_batch.cpp
+            claims/mysql_claim.cpp claims/quick_claim.cpp rewriter.cpp session.cpp session_settings.cpp settings.cpp table.cpp transaction.cpp write_batch.cpp
             schema/catalogue.cpp schema/checks.cpp schema/migrations.cpp "${CMAKE_CURRENT_BINARY_DIR}/files.cpp")
 target_include_directories(nebis_store_plain_sql PRIVATE include "${CMAKE_CURRENT_SOURCE_DIR}")
 

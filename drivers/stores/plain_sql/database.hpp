@@ -2,8 +2,8 @@
 #pragma once
 
 #include "dialect.hpp"
+#include "sql/activity/server_activity.hpp"
 #include "sql/schema_checks.hpp"
-#include "sql/server_activity.hpp"
 
 #include <mutex>
 

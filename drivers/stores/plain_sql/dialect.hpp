@@ -2,7 +2,7 @@
 #pragma once
 
 #include "nebis/plain_sql.hpp"
-#include "sql/server_activity.hpp"
+#include "sql/activity/server_activity.hpp"
 #include "sql/upsert.hpp"
 
 #include <string>

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "session.hpp"
 
-#include "mysql_claim.hpp"
+#include "claims/mysql_claim.hpp"
+#include "claims/quick_claim.hpp"
 #include "payload/record_details.hpp"
-#include "quick_claim.hpp"
 #include "table.hpp"
 #include "toolkit/batch_fallback.hpp"
 #include "toolkit/begin_outcomes.hpp"

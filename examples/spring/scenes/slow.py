@@ -179,7 +179,7 @@ def compare(primary: Primary, contestants: Sequence[Contestant], events: Sequenc
     for contestant in contestants:
         print(f"  {traffic.audit(contestant)}", flush=True)
     for contestant in contestants[1:]:
-        expect(contestant.instance.has_logged("a commit waits for the s"), f"{contestant.name} has not logged the cause")
+        expect(contestant.instance.has_logged("a commit waits for the s"), f"{contestant.name} has logged no cause")
 
 
 def play(options: Options) -> None:

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/futex.hpp"
+#include "base/platform/futex.hpp"
 
 #include "base/platform/variant.hpp"
 

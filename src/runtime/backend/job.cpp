@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/backend/job.hpp"
 
-#include "base/futex.hpp"
+#include "base/platform/futex.hpp"
 #include "base/resource_errors.hpp"
 
 #include <thread>

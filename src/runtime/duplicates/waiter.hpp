@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "base/futex.hpp"
+#include "base/platform/futex.hpp"
 #include "base/timer_queue.hpp"
 #include "runtime/duplicates/remote_waiters.hpp"
 

@@ -6,7 +6,7 @@
 #include "connect_options.hpp"
 #include "nebis/mysql.hpp"
 #include "script.hpp"
-#include "sql/server_activity.hpp"
+#include "sql/activity/server_activity.hpp"
 #include "statement_monitor.hpp"
 #include "toolkit/user_watch.hpp"
 

@@ -4,7 +4,7 @@
 #include "codec.hpp"
 #include "connect_options.hpp"
 #include "nebis/postgres.hpp"
-#include "sql/server_activity.hpp"
+#include "sql/activity/server_activity.hpp"
 #include "statements.hpp"
 #include "toolkit/user_watch.hpp"
 

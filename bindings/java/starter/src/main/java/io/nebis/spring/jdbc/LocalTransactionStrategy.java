@@ -75,7 +75,8 @@ final class LocalTransactionStrategy implements TransactionStrategy {
             boolean hasOnlyInnerTransactions = method.effects() == DeclaredEffects.DATABASE && !transactional
                     && !method.returnsFuture();
             return hasOnlyInnerTransactions && method.compat().writes().marksWrites()
-                    ? markingPlan(method, false, Marking.BEFORE_WRITES) : ExecutePlan.withoutMarks(transactional, false);
+                    ? markingPlan(method, false, Marking.BEFORE_WRITES)
+                    : ExecutePlan.withoutMarks(transactional, false);
         }
         String obstacle = isOnRecordDatabase(method, transaction) ? obstacle(method, transaction) : ELSEWHERE;
         if (obstacle != null) {

@@ -41,7 +41,9 @@ public record Decision(Action action, Certainty certainty, Reason reason) {
     }
 
     /** Which fact has decided. */
-    public enum Reason { EVIDENT, EARLIER_EFFECT, COMPLETION, DECLARATION, HALF_DONE, DOUBTFUL_WRITE, TRANSACTION, EXIT }
+    public enum Reason {
+        EVIDENT, EARLIER_EFFECT, COMPLETION, DECLARATION, HALF_DONE, DOUBTFUL_WRITE, TRANSACTION, EXIT
+    }
 
     Decision(Certainty certainty, Reason reason) {
         this(Action.of(certainty), certainty, reason);

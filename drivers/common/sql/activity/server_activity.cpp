@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "sql/server_activity.hpp"
+#include "sql/activity/server_activity.hpp"
 
 #include "base/number.hpp"
 

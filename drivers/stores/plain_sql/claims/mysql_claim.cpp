@@ -3,7 +3,7 @@
 // statements: one applies the settings and takes the locks, one inserts and commits, and one undoes the first. The read
 // proves nothing by then, so the INSERT checks again all that it relies on. If anything has changed, it inserts no row,
 // and the keys go to an ordinary transaction.
-#include "mysql_claim.hpp"
+#include "claims/mysql_claim.hpp"
 
 #include "sql/server_session.hpp"
 #include "table.hpp"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The server computes the new rows here, as `protocol::begun_row` does. Both statements return the existing records, or
 // one row of NULLs, with the columns of `ClaimFact` appended.
-#include "quick_claim.hpp"
+#include "claims/quick_claim.hpp"
 
 #include "sql/server_session.hpp"
 #include "table.hpp"
