@@ -1,10 +1,6 @@
 spring:
   sql.init.mode: always
-  # [modulith]
-  modulith.events:
-    jdbc.schema-initialization.enabled: true
-    republish-outstanding-events-on-restart: true
-  # [/modulith]
+  modulith.events.jdbc.schema-initialization.enabled: true
 
 nebis:
   idempotent:

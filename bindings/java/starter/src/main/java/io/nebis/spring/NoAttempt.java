@@ -2,6 +2,7 @@
 package io.nebis.spring;
 
 import io.nebis.jni.Attempt;
+import io.nebis.spring.support.AttemptsBeforeEffect;
 import java.util.concurrent.Executor;
 
 /** The context of code that runs without protection. */
@@ -16,6 +17,11 @@ enum NoAttempt implements IdempotentContext {
     @Override
     public boolean holdsLease() {
         return true;
+    }
+
+    @Override
+    public void markEffectStart() {
+        AttemptsBeforeEffect.markAll();
     }
 
     @Override

@@ -306,6 +306,10 @@ final class Judge {
         if (cause.isBetweenSteps()) {
             return "'" + name + "' changes outside the steps of " + Methods.nameOf(cause.owner()) + ". Give it a step.";
         }
+        if (cause.owner() != null && cause.owner().annotation().marksEffectStart()) {
+            return "'" + name + "' changes before " + Methods.nameOf(cause.owner()) + " calls markEffectStart(). Call "
+                    + "that first, on the method's own thread.";
+        }
         return !cause.isInDatabaseMethod() || cause.kind() == Point.Kind.AFTER_SQL ? ""
                 : "A rollback of " + Methods.nameOf(cause.owner()) + " does not undo '" + name
                         + "'. Declare effects = \"external\", or give it a step. If it may be repeated, count it with "
@@ -325,6 +329,12 @@ final class Judge {
                 && !Reply.of(one.attempt()).isFailure() && one.point().isInDatabaseMethod()) {
             return "After the failure, the method returns a value that counts as a success. Let the exception out, or "
                     + "make failure-expression true for that value.";
+        }
+        IdempotentMethod owner = causeOf(name).map(Point::owner).orElse(null);
+        if (owner != null && !owner.annotation().commitsIn().isEmpty()
+                && one.retries().last().hasProblem("done-not-stored")) {
+            return "'" + name + "' changes after the commit of " + owner.annotation().commitsIn() + ", which commitsIn "
+                    + "names as the end. Move it before that commit, or use optionalEffect() if it may be lost.";
         }
         boolean diedAfterRecord = one.faults().size() == 1 && one.atDeath() != null
                 && one.point().kind() == Point.Kind.AFTER_SQL && one.retries().first().isReplay();

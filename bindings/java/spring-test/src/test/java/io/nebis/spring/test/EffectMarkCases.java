@@ -66,13 +66,15 @@ abstract class EffectMarkCases extends CompletionCases {
 
     @ParameterizedTest
     @ValueSource(strings = {"mark", "other thread", "keyed call", "nested method", "nested method on another thread",
-        "Mono"})
+        "thread without the context", "Mono"})
     void effectOfAnyKindMarksTheRecord(String way) {
         Runnable effect = () -> {
             IdempotentContext context = IdempotentContext.current();
             switch (way) {
                 case "mark" -> context.markEffectStart();
                 case "other thread" -> CompletableFuture.runAsync(context::markEffectStart, NEW_THREAD).join();
+                case "thread without the context" ->
+                    CompletableFuture.runAsync(EffectMarkCases::markEffectStart, NEW_THREAD).join();
                 case "keyed call" -> ((CallingAttempt) context).beforeKeyedCall("the bank");
                 case "nested method" -> payments.charge(order);
                 case "Mono" -> services.placeLater(order).block();
@@ -89,6 +91,31 @@ abstract class EffectMarkCases extends CompletionCases {
         Runnable effect = isNested ? () -> payments.charge(order) : EffectMarkCases::markEffectStart;
         assertThat(afterDeath(payments::run, () -> IdempotentContext.current().withoutEffect(effect)))
                 .isEqualTo("outcome-unknown");
+    }
+
+    @Test
+    void effectOnAThreadWithoutTheContextHoldsTheKeyAfterAFailure() {
+        assertThat(answers(payments::run, () -> {
+            CompletableFuture.runAsync(EffectMarkCases::markEffectStart, NEW_THREAD).join();
+            throw new Shop.Declined();
+        })).containsExactly("Declined", "outcome-unknown");
+    }
+
+    @Test
+    void effectOutsideItsDeclaredPlaceIsNamedInTheReport() {
+        Services.BODY.set(key -> {
+            mailer.send(key);
+            orders.run(this::write);
+        });
+        assertThat(counting(crashTest.of(payments::run), "points mails").run().toString())
+                .contains("DOUBLED: 'mails' changes before run() calls markEffectStart()");
+        Services.BODY.set(key -> {
+            markEffectStart();
+            orders.run(this::write);
+            mailer.send(key);
+        });
+        assertThat(counting(crashTest.of(payments::run), "points mails").run().toString())
+                .contains("LOST: 'mails' changes after the commit of Orders.run");
     }
 
     @Test

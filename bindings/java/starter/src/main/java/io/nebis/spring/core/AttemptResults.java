@@ -273,6 +273,7 @@ final class AttemptResults {
         if (decided.action() == Action.REPORT_COMMIT) {
             method.warnings().hidesFailure(thrown);
         }
+        outside.ended();
         keepsOwnFailure = decided.action() == Action.REPORT_COMMIT_TO_RETRIES;
         if (stepCall != null) {
             stepCall.recording(decided.result());

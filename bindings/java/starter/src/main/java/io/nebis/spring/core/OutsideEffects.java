@@ -4,13 +4,15 @@ package io.nebis.spring.core;
 import io.nebis.spring.IdempotentContext;
 import io.nebis.spring.checks.StartupChecks;
 import io.nebis.spring.effects.DeclaredEffects;
+import io.nebis.spring.effects.Progress;
+import io.nebis.spring.support.AttemptsBeforeEffect;
 import io.nebis.spring.support.CallingAttempt;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 
 /** What one attempt has done outside its databases, as far as it has said. It also counts for the calling attempt. */
-final class OutsideEffects implements CallingAttempt {
+final class OutsideEffects implements CallingAttempt, AttemptsBeforeEffect.Attempt {
     private static final Log LOG = LogFactory.getLog(OutsideEffects.class);
 
     private enum Start { PENDING, STARTED, RULED_OUT }
@@ -32,6 +34,29 @@ final class OutsideEffects implements CallingAttempt {
         caller = outer;
         if (method.effects() != DeclaredEffects.DATABASE && !isBeforeEffect()) {
             markStart();
+        } else if (isBeforeEffect()) {
+            AttemptsBeforeEffect.add(this);
+        }
+    }
+
+    /** The attempt's result is decided. */
+    void ended() {
+        if (method.annotation().marksEffectStart()) {
+            AttemptsBeforeEffect.remove(this);
+        }
+    }
+
+    @Override
+    public void suspectStart() {
+        boolean isComplete = writes.progress() == Progress.COMPLETE; // no effect of its own may follow that commit
+        if (isComplete || !start.compareAndSet(Start.PENDING, Start.STARTED)) {
+            return;
+        }
+        try {
+            markStart();
+        } catch (RuntimeException unmarked) {
+            LOG.warn("Operation '" + method.name() + "' may have started its effect on another thread, and its record "
+                    + "has no mark. A crash now would let it run again.", unmarked);
         }
     }
 

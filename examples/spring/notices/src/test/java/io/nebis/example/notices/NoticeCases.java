@@ -28,6 +28,7 @@ abstract class NoticeCases {
     @Autowired CrashTest crashTest;
     @Autowired JdbcTemplate jdbc;
     @Autowired Orders orders;
+    @Autowired Redelivery redelivery;
     @Autowired IncompleteEventPublications publications;
 
     static class Fakes {
@@ -50,13 +51,18 @@ abstract class NoticeCases {
         return crashTest.of(request).effect("orders", () -> count("notice_orders"));
     }
 
-    /** Delivers the outstanding events first, as a restart would. */
-    private long inboxAfterRestart() {
-        publications.resubmitIncompletePublications(any -> true);
+    private void awaitDeliveries() {
         await().atMost(Duration.ofMinutes(2)).pollDelay(Duration.ZERO)
                 .until(() -> count("EVENT_PUBLICATION WHERE COMPLETION_DATE IS NULL") == 0);
+    }
+
+    // [counter]
+    private long deliveredNotices() {
+        publications.resubmitIncompletePublications(any -> true);
+        awaitDeliveries();
         return count("notice_inbox");
     }
+    // [/counter]
 
     @Test
     void aNoticeThatMayBeRepeatedIsNeverLost() {
@@ -70,10 +76,12 @@ abstract class NoticeCases {
 
     @Test
     void aPublishedNoticeArrivesOnceAlsoIfItIsDeliveredAgain() {
-        plan(orders::placeAndPublish).effect("notices", this::inboxAfterRestart).forbidOperator().verify();
-        long notices = inboxAfterRestart();
-        jdbc.update("UPDATE EVENT_PUBLICATION SET COMPLETION_DATE = NULL");
-        assertThat(inboxAfterRestart()).isEqualTo(notices);
+        plan(orders::placeAndPublish).effect("notices", this::deliveredNotices).forbidOperator().verify();
+        long notices = deliveredNotices();
+        jdbc.update("UPDATE EVENT_PUBLICATION SET COMPLETION_DATE = NULL, PUBLICATION_DATE = '2020-01-01 00:00:00'");
+        redelivery.deliverAgain();
+        awaitDeliveries();
+        assertThat(count("notice_inbox")).isEqualTo(notices);
     }
 
     @Test
