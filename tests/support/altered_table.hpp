@@ -24,7 +24,9 @@ inline void expect_bounded_waits_behind_an_alter(std::shared_ptr<Store> store, c
     constexpr std::size_t callers = 16;
     constexpr std::chrono::seconds longest{5};  // the budget is one; the rest is for a busy machine
     Crowd crowd(callers);
-    crowd.join(std::move(store));
+    Policy policy;
+    policy.budget = std::chrono::seconds(1);  // without one, requests wait for the ALTER
+    crowd.join(std::move(store), {}, policy);
     ASSERT_EQ(crowd.ask(0, 0).outcome, Outcome::fresh);
     reader("BEGIN");
     reader("SELECT count(*) FROM idempotent_record");

@@ -140,9 +140,10 @@ TEST(SlowCommit, a_claim_that_waits_long_for_a_replica_does_not_hold_its_key) {
         // "In progress" means that the resent begin has met the first one, which waits in its commit.
         ASSERT_TRUE(
             eventually([&] { return one.run(at_one, key += "k", counting(runs)).outcome == Outcome::in_progress; }));
-        // The drain ends once the instance has looked for its claim in vain.
-        ASSERT_TRUE(one.engine().drain(std::chrono::seconds(60)));
+        // The instance looks for its claim in vain, and the drain waits for that commit even beyond the lease.
+        ASSERT_FALSE(one.engine().drain(std::chrono::seconds(5)));
     }
+    EXPECT_TRUE(one.engine().drain(std::chrono::seconds(60)));
     EXPECT_TRUE(eventually([&] { return two.run(at_two, key, counting(runs)).response.status == 201; }));
     EXPECT_EQ(runs, 1);
 }

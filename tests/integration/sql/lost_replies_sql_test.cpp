@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "faultproxy/fault_proxy.hpp"
 #include "on_sql.hpp"
+#include "support/eventually.hpp"
 #include "support/lose_replies.hpp"
 
 #include <future>
@@ -206,7 +207,12 @@ TEST_P(SqlLostReplies, fault_41_in_slices_every_reply_and_request_is_whole) {
     const RecordTable table = table_through_proxy();
     const Response kept{
         201, {{"Location", "/orders/1"}}, std::string("\0\n'\\", 4) + std::string(300, 'x') + "last", false};
-    const auto connections = proxy.counts().connections;
+    const auto admin = database().session();
+    const std::string newest = admin->run(postgres() ? "SELECT max(backend_start) FROM pg_stat_activity"
+                                                     : "SELECT max(id) FROM information_schema.processlist");
+    const std::string later_sessions =
+        postgres() ? "SELECT count(*) FROM pg_stat_activity WHERE usename = 'app' AND backend_start > '" + newest + "'"
+                   : "SELECT count(*) FROM information_schema.processlist WHERE id > " + newest;
     proxy.set(Way::to_client, {.slice = 1});
     proxy.set(Way::to_server, {.slice = 7});
     const auto begun = table.begin({begin_of("a"), begin_of("b")});
@@ -219,7 +225,10 @@ TEST_P(SqlLostReplies, fault_41_in_slices_every_reply_and_request_is_whole) {
     const auto again = table.begin("a", 2);
     ASSERT_TRUE(again && again->kind == Kind::finished);
     EXPECT_EQ(again->record->response, kept);
-    EXPECT_EQ(proxy.counts().connections, connections) << "nothing looked like a broken connection";
+    // The spare connection that has asked about the slow replies closes by itself. A replacement would stay.
+    proxy.heal();
+    EXPECT_TRUE(nebis::test::eventually([&] { return admin->run(later_sessions) == "0"; }))
+        << "nothing looked like a broken connection";
 
     // A login and all that is prepared.
     proxy.set(Way::to_client, {.slice = 16});
