@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.nebis.spring.IdempotentException;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -47,8 +48,11 @@ class FaultsTest {
                         "nebis.idempotent.budget-millis=1000")) {
             awaitService(shop);
             relay.set(outage);
-            assertThatThrownBy(() -> shop.orders().ship("a")).isInstanceOfSatisfying(IdempotentException.class,
-                    refusal -> assertThat(refusal.getProblem()).contains("unavailable"));
+            // The second request meets the unanswered statement of the first.
+            for (String order : List.of("a", "b")) {
+                assertThatThrownBy(() -> shop.orders().ship(order)).isInstanceOfSatisfying(IdempotentException.class,
+                        refusal -> assertThat(refusal.getProblem()).contains("unavailable"));
+            }
             relay.set(Relay.State.UP);
             awaitService(shop);
         }

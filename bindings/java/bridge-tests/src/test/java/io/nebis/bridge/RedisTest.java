@@ -272,7 +272,7 @@ class RedisTest {
         try (Relay relay = new Relay(REDIS)) {
             relay.set(Relay.State.DOWN);
             assertThatThrownBy(() -> start(application(client, relay.address()), MEMORY,
-                    "nebis.idempotent.limits.start-timeout-millis=300"))
+                    "nebis.idempotent.fail-open=false", "nebis.idempotent.limits.start-timeout-millis=300"))
                     .hasStackTraceContaining("the Redis for locks cannot be reached at " + relay.address());
         }
         observer.configSet("maxmemory", "1gb", "maxmemory-policy", "allkeys-lru");

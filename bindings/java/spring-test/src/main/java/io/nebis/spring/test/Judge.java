@@ -312,8 +312,7 @@ final class Judge {
         }
         return !cause.isInDatabaseMethod() || cause.kind() == Point.Kind.AFTER_SQL ? ""
                 : "A rollback of " + Methods.nameOf(cause.owner()) + " does not undo '" + name
-                        + "'. Declare effects = \"external\", or give it a step. If it may be repeated, count it with "
-                        + "repeatableEffect().";
+                        + "'. Declare effects = \"external\", or give it a step. For a notice, use repeatableEffect().";
     }
 
     private String remedyForFalseSuccess(Scenarios.Success success, Scenarios.Interruption one) {

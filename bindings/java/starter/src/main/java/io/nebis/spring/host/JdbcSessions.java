@@ -96,7 +96,9 @@ final class JdbcSessions {
         } finally {
             waiting.remove(borrower);
         }
-        if (borrower.session != null || !closed && held.size() > checking) {
+        // If a statement hangs too, the server is at fault, and a larger pool would not help.
+        boolean isPoolFull = !closed && held.size() > checking && !hasStatementOlderThan(SLOW_STATEMENT);
+        if (borrower.session != null || isPoolFull) {
             return borrower.session;
         }
         throw connectFailure != null ? connectFailure : new SQLException(
