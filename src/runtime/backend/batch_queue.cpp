@@ -573,9 +573,9 @@ void BatchQueue::work(const std::shared_ptr<State>& shared) {
     state.worker_gone.notify_all();
 }
 
-void BatchQueue::allow_extra_slot(bool allowed) noexcept {
+bool BatchQueue::allow_extra_slot(bool allowed) noexcept {
     const unsigned slots = state_->options.slots + (allowed ? 1 : 0);
-    if (state_->slots.load(std::memory_order_relaxed) != slots) state_->slots = slots;
+    return state_->slots.load(std::memory_order_relaxed) != slots && state_->slots.exchange(slots) > slots;
 }
 
 void BatchQueue::sweep(Deadline now) {

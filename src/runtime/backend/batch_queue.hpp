@@ -77,8 +77,9 @@ public:
     /// returns false. The jobs are of different kinds, and `second` may be null.
     bool try_run_now(const std::shared_ptr<Job>& first, const std::shared_ptr<Job>& second);
 
-    /// While it is allowed, the next job may start one batch more than `Options::slots`.
-    void allow_extra_slot(bool allowed) noexcept;
+    /// While it is allowed, the next job may start one batch more than `Options::slots`. Returns true if this
+    /// call has taken that slot away.
+    bool allow_extra_slot(bool allowed) noexcept;
 
     /// Times out the overdue jobs that have a sink. Scheduled through `Options::arm`.
     void sweep(Deadline now);

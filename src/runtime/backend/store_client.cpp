@@ -128,7 +128,8 @@ StoreClient::Wait::~Wait() {
     client_.grace_->write_ended(*write_sent_, now);
     // Claims, results and renewals have a commit each. If those are slow, they must not also wait for each other.
     const bool commits_are_slow = client_.pace_.was_slow_lately(now) && client_.pace_.usual_write() >= slow_commit;
-    if (client_.queue_) client_.queue_->allow_extra_slot(commits_are_slow && !client_.options_.max_sessions);
+    if (client_.queue_ && client_.queue_->allow_extra_slot(commits_are_slow && !client_.options_.max_sessions))
+        client_.has_extra_session_ = true;
 }
 
 void StoreClient::Wait::write(Deadline now) {
@@ -488,7 +489,8 @@ void StoreClient::send(std::span<Job* const> batch, bool& sent) {
         healthy = done && healthy;
     }
     record_result(healthy && (failed == 0 || failed < rows), find_jobs.empty(), cause ? &*cause : nullptr, deadline);
-    if (failed == 0 && healthy) sessions_.give_back(*std::move(session));
+    const bool is_extra = has_extra_session_.load(std::memory_order_relaxed) && has_extra_session_.exchange(false);
+    if (failed == 0 && healthy && !is_extra) sessions_.give_back(*std::move(session));
 }
 
 }  // namespace nebis::runtime

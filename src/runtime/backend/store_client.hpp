@@ -169,6 +169,7 @@ private:
     /// Shared with the driver while it has an unanswered write.
     const std::shared_ptr<RecoveryGrace> grace_ = std::make_shared<RecoveryGrace>(Clock::now());
     StorePace pace_;
+    std::atomic<bool> has_extra_session_{false};  ///< commits are no longer slow, so the next batch closes its session
     LockedRecords locked_records_;
     std::atomic<bool> stopping_{false};
     /// If the last call failed, the time until which that failure counts as recent. Otherwise the epoch.

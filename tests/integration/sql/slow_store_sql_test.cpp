@@ -196,6 +196,7 @@ TEST_P(SlowSqlStore, atomic_handlers_wait_for_their_commits_and_for_the_pool) {
         Handler::atomic(pool_.runner, [&](const Request&, void*, Execution&) { return ++runs_, made; });
     stall();
     std::vector<std::future<Answer>> answers;
+    answers.reserve(5);
     for (int i = 0; i < 2; ++i) answers.push_back(send("key-" + std::to_string(i), inside, body));
     most_sessions_until_a_commit_has_waited(seconds(1));
     for (int i = 2; i < 5; ++i) answers.push_back(send("key-" + std::to_string(i), inside, body));
