@@ -67,7 +67,7 @@ bool is_callback_waiting(const std::exception_ptr& failure) {
 }
 
 /// The program that has reported it also throws it to its own caller, which decides whether it is worth a warning.
-bool is_foreign(const std::exception_ptr& failure) {
+bool is_reported_by_host(const std::exception_ptr& failure) {
     try {
         std::rethrow_exception(failure);
     } catch (const ForeignException&) {
@@ -104,7 +104,7 @@ public:
                                .message = "the handler threw an exception",
                                .outcome = to_string(result.thrown_as())};
         if (result.thrown_as() == RecordStatus::unknown && !unknown) event.outcome = "UNFINISHED";
-        const bool reaches_application = result.thrown_as() == RecordStatus::fail && is_foreign(failure);
+        const bool reaches_application = result.thrown_as() == RecordStatus::fail && is_reported_by_host(failure);
         if (result.thrown_as() == RecordStatus::rejected || reaches_application) event.level = telemetry::Level::info;
         if (result.thrown_as() == RecordStatus::rejected && ctx_.execution.steps &&
             classify(ctx_.settings(), failure).status == RecordStatus::unknown)
