@@ -89,7 +89,7 @@ option(NEBIS_BUILD_CONFORMANCE "Build the conformance suites for drivers" ${PROJ
 cmake_dependent_option(NEBIS_BUILD_GATEWAY "Build `nebis gateway` and `nebis conformance`" ON
                        "NEBIS_BUILD_APPS OR NEBIS_SANITIZE MATCHES fuzzer" OFF)
 cmake_dependent_option(NEBIS_BUILD_DASHBOARD "Embed the dashboard's page; needs Node.js and the npm registry"
-                       ${PROJECT_IS_TOP_LEVEL} "NEBIS_BUILD_APPS;NEBIS_BUILD_GATEWAY" OFF)
+                       ${PROJECT_IS_TOP_LEVEL} "( NEBIS_BUILD_APPS AND NEBIS_BUILD_GATEWAY ) OR NEBIS_SPRING_ONLY" OFF)
 # These use every driver.
 set(_nebis_all "NOT NEBIS_LEFT_OUT")
 cmake_dependent_option(NEBIS_BUILD_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL} 
@@ -147,8 +147,10 @@ if(NEBIS_BUILD_GATEWAY)
     nebis_needs_(libcurl4-openssl-dev FOUND CURL_FOUND UNLESS NEBIS_BUILD_GATEWAY)
     find_library(NEBIS_LIBEVENT event_core)
     nebis_needs_(libevent-dev FOUND NEBIS_LIBEVENT UNLESS NEBIS_BUILD_GATEWAY)
+endif()
+if(NEBIS_BUILD_GATEWAY OR NEBIS_BUILD_C_API)
     find_path(NEBIS_CRYPT_INCLUDE crypt.h)
-    nebis_needs_(libcrypt-dev FOUND NEBIS_CRYPT_INCLUDE UNLESS NEBIS_BUILD_GATEWAY)
+    nebis_needs_(libcrypt-dev FOUND NEBIS_CRYPT_INCLUDE UNLESS NEBIS_BUILD_GATEWAY NEBIS_BUILD_C_API)
 endif()
 if(NEBIS_BUILD_DASHBOARD)
     find_program(NEBIS_NODE node)

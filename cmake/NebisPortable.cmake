@@ -7,6 +7,9 @@ endif()
 set(NEBIS_BUILD_C_API ON)
 set(NEBIS_INSTALL OFF)
 set(NEBIS_C_API_ONLY ON)
+set(NEBIS_BUILD_DASHBOARD ON)
+find_program(NEBIS_NODE node REQUIRED)
+find_program(NEBIS_NPM npm REQUIRED)
 
 function(nebis_import_library_ target name)
     foreach(prefix IN LISTS NEBIS_PORTABLE_PREFIXES)
@@ -30,7 +33,7 @@ target_compile_options(nebis_flags INTERFACE -Wno-missing-designated-field-initi
                                              -Wno-nullability-completeness -Wno-unused)
 if(WIN32)
     add_compile_definitions(WIN32_LEAN_AND_MEAN NOMINMAX)
-    set(CMAKE_CXX_STANDARD_LIBRARIES "-lbcrypt")
+    set(CMAKE_CXX_STANDARD_LIBRARIES "-lbcrypt -lntdll")
 else()
     add_compile_definitions(pthread_create=nebis_create_thread)  # see src/base/platform/posix_thread_stack.cpp
 endif()

@@ -34,3 +34,5 @@ set_target_properties(nebis_dashboard_assets PROPERTIES UNITY_BUILD OFF DISABLE_
 nebis_position_independent_(nebis_dashboard_assets)
 target_include_directories(nebis_dashboard_assets PUBLIC "${Nebis_SOURCE_DIR}")
 target_link_libraries(nebis_dashboard_assets PRIVATE nebis_flags)
+
+add_subdirectory(site)

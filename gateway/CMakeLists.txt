@@ -8,24 +8,13 @@ nebis_library(nebis_gateway STATIC
     proxy/metrics.cpp proxy/protection.cpp proxy/relay.cpp proxy/stripe.cpp proxy/worker.cpp
     proxy/body_budget.cpp proxy/deliveries.cpp
     upstream/balancer.cpp upstream/health_check.cpp upstream/pool.cpp
-    process/file_watch.cpp process/memory_limit.cpp process/standby.cpp
-    admin/access.cpp admin/api.cpp admin/input.cpp admin/password_hash.cpp admin/password_login.cpp admin/problem.cpp
-    admin/server.cpp admin/settings.cpp admin/site.cpp proxy/dtm.cpp
-    admin/audit_actions.cpp admin/bulk_api.cpp admin/bulk_jobs.cpp admin/fleet_metrics.cpp admin/record_filter.cpp
-    admin/uploads.cpp
+    process/file_watch.cpp process/standby.cpp
+    admin/fleet_metrics.cpp admin/server.cpp proxy/dtm.cpp
     outcomes/receipt_wire.cpp outcomes/receipts.cpp outcomes/route_resolver.cpp proxy/receipt_attempt.cpp
     setup/private_paths.cpp setup/section.cpp upstream/inquiry.cpp
 )
 target_include_directories(nebis_gateway PUBLIC include . "${Nebis_SOURCE_DIR}/adapters/http" PRIVATE ${NEBIS_PRIVATE_INCLUDES})
-target_link_libraries(nebis_gateway PUBLIC Nebis::http
-                                    PRIVATE OpenSSL::SSL OpenSSL::Crypto event_core crypt
-                                            nebis_dashboard_assets)
-
-# admin/api.cpp includes the OpenAPI file as a string literal.
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS admin/openapi.json)
-file(READ admin/openapi.json openapi)
-file(CONFIGURE OUTPUT generated/openapi.inc CONTENT "R\"json(@openapi@)json\"" @ONLY)
-target_include_directories(nebis_gateway PRIVATE "${CMAKE_CURRENT_BINARY_DIR}/generated")
+target_link_libraries(nebis_gateway PUBLIC Nebis::http nebis_dashboard PRIVATE OpenSSL::SSL OpenSSL::Crypto event_core)
 
 add_subdirectory(callers)
 add_subdirectory(conformance)

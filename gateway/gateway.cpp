@@ -3,7 +3,7 @@
 
 #include "admin/server.hpp"
 #include "base/fork.hpp"
-#include "process/memory_limit.hpp"
+#include "base/platform/memory.hpp"
 #include "proxy/acceptor.hpp"
 #include "telemetry/telemetry.hpp"
 #include "upstream/health_check.hpp"
@@ -145,7 +145,7 @@ struct Gateway::State {
     Shared shared;
     Configuration started_with;
     bool demo = false;
-    admin::Settings dashboard;       ///< of the last setup that had an admin listener
+    dashboard::Settings dashboard;   ///< of the last setup that had an admin listener
     mutable std::mutex setup_mutex;  ///< held to replace `setup`, and to read it on the admin threads
     std::shared_ptr<const Setup> setup;
     SocketAddress bound;
@@ -173,7 +173,7 @@ Result<std::unique_ptr<Gateway>> Gateway::start(const Configuration& configurati
     state->acceptor = std::make_unique<Acceptor>(*std::move(port), state->workers);
     for (const auto& worker : state->workers) state->threads.emplace_back([&loop = worker->loop] { loop.run(); });
     // A quarter is left for connections, responses and the engine.
-    state->shared.max_body_memory = std::max(spare_memory() / 4 * 3, min_body_memory);
+    state->shared.max_body_memory = std::max(platform::spare_memory() / 4 * 3, min_body_memory);
     return std::unique_ptr<Gateway>(new Gateway(std::move(state)));
 }
 

@@ -18,19 +18,18 @@ struct DashboardFlags : AdminFlags {
 
 struct DashboardSetup {
     gateway::SocketAddress address;
-    gateway::admin::Settings settings;
+    dashboard::Settings settings;
 };
 
 Result<DashboardSetup> load_dashboard_setup(const DashboardFlags& flags) {
     const auto configuration = flags.load();
     if (!configuration) return configuration.error();
-    auto settings = gateway::admin::read_settings(*configuration);
+    auto settings = dashboard::read_settings(*configuration);
     if (!settings) return std::move(settings).error();
     const auto address = gateway::parse_listen_address(configuration->text("dashboard.listen"));
     if (!address) return configuration->error_at("dashboard.listen", address.error().message(), address.error().hint());
-    if (!address->is_loopback() && settings->login == gateway::admin::Login::none)
-        return configuration->error_at("dashboard.listen", "without a login, the dashboard listens only on loopback",
-                                       "use 127.0.0.1, or set dashboard.password-file or dashboard.user-header");
+    if (auto allowed = dashboard::check_listener(*configuration, *settings, address->is_loopback()); !allowed)
+        return std::move(allowed).error();
     settings->enabled = true;  // the setting is for gateways that share the file
     settings->shares_process = false;
     return DashboardSetup{*address, *std::move(settings)};

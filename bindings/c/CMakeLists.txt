@@ -3,27 +3,27 @@ if(TARGET Nebis::redis)
 endif()
 nebis_library(nebis_c_objects OBJECT
     async_calls.cpp queued_call.cpp calls.cpp engine.cpp errors.cpp inputs.cpp locations.cpp lock_check.cpp outputs.cpp
-    atomic_call.cpp steps.cpp write_marks.cpp
+    atomic_call.cpp operators.cpp steps.cpp write_marks.cpp
     logins.cpp own_transaction.cpp policy.cpp ready_queue.cpp records.cpp repeats.cpp resolver.cpp rules.cpp blocking_call.cpp
     host/hosts.cpp host/sql_host.cpp ${redis_host}
     consumers/consumer.cpp consumers/delivery.cpp consumers/failures.cpp consumers/functions.cpp consumers/messages.cpp)
 get_target_property(objects nebis_c_objects NEBIS_OBJECTS)
 target_include_directories(nebis_c_objects PRIVATE . include ${NEBIS_PRIVATE_INCLUDES} "${Nebis_SOURCE_DIR}/adapters/common"
                                                    "${Nebis_SOURCE_DIR}/adapters/http" "${Nebis_SOURCE_DIR}/adapters/messaging")
-target_link_libraries(nebis_c_objects PRIVATE Nebis::starter Nebis::http Nebis::messaging)
+target_link_libraries(nebis_c_objects PRIVATE Nebis::starter Nebis::http Nebis::messaging nebis_dashboard)
 target_link_libraries(nebis_c_objects PRIVATE Nebis::plain_sql)
 
 # For other bindings and for tests, which link the C API into themselves.
 add_library(nebis_c_static STATIC ${objects})
 target_include_directories(nebis_c_static PUBLIC include)
-target_link_libraries(nebis_c_static PRIVATE Nebis::starter Nebis::http Nebis::messaging)
+target_link_libraries(nebis_c_static PRIVATE Nebis::starter Nebis::http Nebis::messaging nebis_dashboard)
 
 add_library(nebis_c SHARED ${objects})
 add_library(Nebis::c ALIAS nebis_c)
 target_include_directories(nebis_c PUBLIC "$<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}/include>"
                                           "$<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>")
 target_link_libraries(nebis_c PRIVATE "$<BUILD_INTERFACE:Nebis::starter>" "$<BUILD_INTERFACE:Nebis::http>"
-                                      "$<BUILD_INTERFACE:Nebis::messaging>")
+                                      "$<BUILD_INTERFACE:Nebis::messaging>" "$<BUILD_INTERFACE:nebis_dashboard>")
 # An engine's threads may outlive nebis_close, so the library is never unloaded.
 target_link_options(nebis_c PRIVATE "LINKER:--version-script=${CMAKE_CURRENT_SOURCE_DIR}/exports.map" "LINKER:-z,nodelete")
 set_target_properties(nebis_c PROPERTIES OUTPUT_NAME nebis EXPORT_NAME c SOVERSION 1 VERSION 1.0.0

@@ -3,6 +3,7 @@
 #include "base/json_writer.hpp"
 #include "config/default_changes.hpp"
 #include "config/load.hpp"
+#include "dashboard/site/settings.hpp"
 #include "dispatcher.hpp"
 #include "errors.hpp"
 #include "handles.hpp"
@@ -42,6 +43,7 @@ std::shared_ptr<OpenEngine> open_engine(const nebis_options& options, const std:
                                         const Hosts& hosts) {
     Engine::Parts parts{.drivers = standard_drivers(), .log = sink_of(log)};
     add_host_drivers(parts.drivers, hosts);
+    dashboard::add_to(parts.drivers);
     const auto logins = std::make_shared<Logins>();
     logins->supply(parts.drivers);
     parts.options.sets = strings_of(options.sets);
@@ -213,6 +215,7 @@ void nebis_close(nebis_engine* engine) {
     if (!engine || engine->open->engine.core()->inherited()) return;
     guarded([&] {
         const std::unique_ptr<nebis_engine> handle(engine);
+        handle->operator_tools.reset();  // stops the dashboard's jobs while the store is still open
         handle->open->consumers.close();
         handle->coordinator->close();
         // New calls are refused first, so that no duplicate claims a key that a cancelled call gives back.

@@ -32,6 +32,7 @@ struct LogQueue {
 };
 
 class ConsumerFailures;
+struct OperatorTools;
 
 /// The consumers of an engine.
 struct ConsumerList {
@@ -83,6 +84,7 @@ struct nebis_engine {
     std::shared_ptr<nebis::c::OpenEngine> open;
     std::shared_ptr<nebis::c::LogQueue> log;
     std::shared_ptr<nebis::c::OwnCoordinator> coordinator = std::make_shared<nebis::c::OwnCoordinator>();
-    std::mutex mutex;  ///< guards `operations`
+    std::mutex mutex;  ///< guards the members below
     std::map<std::string, nebis_operation, std::less<>> operations;
+    std::shared_ptr<nebis::c::OperatorTools> operator_tools;  ///< made on first use
 };

@@ -9,29 +9,11 @@
 
 namespace nebis::gateway::callers {
 
-bool is_field_name(std::string_view name) noexcept {
-    constexpr std::string_view punctuation = "!#$%&'*+-.^_`|~";
-    return !name.empty() && std::ranges::all_of(name, [&](char c) {
-        return base::is_alpha(c) || base::is_digit(c) || punctuation.find(c) != std::string_view::npos;
-    });
-}
-
-bool is_field_value(std::string_view value) noexcept {
-    return std::ranges::none_of(value, [](unsigned char c) { return (c < ' ' && c != '\t') || c == 0x7f; });
-}
-
 bool is_hop_or_framing(std::string_view name) noexcept {
     static constexpr std::array<std::string_view, 11> names{
         "Connection", "Keep-Alive", "Proxy-Connection", "Proxy-Authenticate", "Proxy-Authorization", "TE",
         "Trailer",    "Upgrade",    "Expect",           "Content-Length",     "Transfer-Encoding"};
     return std::ranges::any_of(names, [&](std::string_view one) { return is_spelling_of(name, one); });
-}
-
-std::vector<std::string_view> header_values(std::span<const Header> headers, std::string_view name) {
-    std::vector<std::string_view> values;
-    for (const auto& header : headers)
-        if (base::equal_ignoring_case(header.name, name)) values.emplace_back(header.value);
-    return values;
 }
 
 std::vector<std::string_view> cookie_values(std::span<const Header> headers, std::string_view name) {
@@ -78,23 +60,6 @@ std::string percent_decoded(std::string_view text) {
         out += escape ? static_cast<char>(base::hex_value(text[1]) * 16 + base::hex_value(text[2])) : text[0];
         text.remove_prefix(escape ? 3 : 1);
     }
-    return out;
-}
-
-bool is_identity_text(std::string_view text) noexcept {
-    return !text.empty() && text.size() <= 1024 && is_field_value(text) && base::trim(text).size() == text.size();
-}
-
-std::string printable(std::string_view text, std::size_t limit) {
-    constexpr std::string_view digits = "0123456789abcdef";
-    std::string out;
-    for (const unsigned char c : text.substr(0, limit)) {
-        if (c >= ' ' && c <= '~')
-            out += static_cast<char>(c);
-        else
-            out += {'\\', 'x', digits[c >> 4], digits[c & 15]};
-    }
-    if (text.size() > limit) out += "...";
     return out;
 }
 

@@ -13,27 +13,14 @@
 #include <memory>
 
 namespace nebis::gateway {
-namespace {
 
-constexpr std::size_t mapped_prefix_bytes = 12;
-
-std::array<unsigned char, 16> as_v6(const SocketAddress& address) noexcept {
-    std::array<unsigned char, 16> bytes{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
-    if (address.any.sa_family == AF_INET)
-        std::memcpy(bytes.data() + mapped_prefix_bytes, &address.v4.sin_addr, sizeof(in_addr));
+base::IpAddress SocketAddress::ip() const noexcept {
+    base::IpAddress address;
+    if (any.sa_family == AF_INET)
+        std::memcpy(address.bytes.data() + address.bytes.size() - sizeof(in_addr), &v4.sin_addr, sizeof(in_addr));
     else
-        std::memcpy(bytes.data(), &address.v6.sin6_addr, bytes.size());
-    return bytes;
-}
-
-}  // namespace
-
-std::string SocketAddress::host() const {
-    std::array<char, INET6_ADDRSTRLEN> text{};
-    const auto bytes = as_v6(*this);
-    const bool is_v4 = any.sa_family == AF_INET || IN6_IS_ADDR_V4MAPPED(&v6.sin6_addr);
-    ::inet_ntop(is_v4 ? AF_INET : AF_INET6, bytes.data() + (is_v4 ? mapped_prefix_bytes : 0), text.data(), text.size());
-    return text.data();
+        std::memcpy(address.bytes.data(), &v6.sin6_addr, address.bytes.size());
+    return address;
 }
 
 std::string SocketAddress::text() const {
@@ -41,12 +28,6 @@ std::string SocketAddress::text() const {
     const std::string name = host();
     const auto port = ntohs(any.sa_family == AF_INET ? v4.sin_port : v6.sin6_port);
     return (name.find(':') == std::string::npos ? name : "[" + name + "]") + ":" + std::to_string(port);
-}
-
-bool SocketAddress::is_loopback() const noexcept {
-    if (any.sa_family == AF_INET || IN6_IS_ADDR_V4MAPPED(&v6.sin6_addr))
-        return as_v6(*this)[mapped_prefix_bytes] == IN_LOOPBACKNET;
-    return IN6_IS_ADDR_LOOPBACK(&v6.sin6_addr);
 }
 
 std::optional<SocketAddress> parse_ip_address(std::string_view text) {
@@ -99,26 +80,6 @@ Result<SocketAddress> parse_listen_address(std::string_view text) {
     const auto addresses = resolve_host(parts->host, *parts->port);
     if (!addresses || addresses->empty()) return Error(ErrorKind::misconfigured, "names an unknown host", {}, hint);
     return addresses->front();
-}
-
-std::optional<Network> Network::parse(std::string_view text) {
-    const auto slash = text.find('/');
-    const auto address = parse_ip_address(text.substr(0, slash));
-    if (!address) return std::nullopt;
-    Network network;
-    network.bytes_ = as_v6(*address);
-    if (slash == std::string_view::npos) return network;
-    const auto bits = base::parse_number<std::uint8_t>(text.substr(slash + 1));
-    if (!bits) return std::nullopt;
-    network.bits_ = *bits + (address->any.sa_family == AF_INET ? mapped_prefix_bytes * 8 : 0);
-    return network.bits_ <= 128 ? std::optional(network) : std::nullopt;
-}
-
-bool Network::contains(const SocketAddress& address) const noexcept {
-    const auto bytes = as_v6(address);
-    const unsigned whole = bits_ / 8, rest = bits_ % 8;
-    return std::memcmp(bytes.data(), bytes_.data(), whole) == 0 &&
-           (rest == 0 || (bytes[whole] ^ bytes_[whole]) >> (8 - rest) == 0);
 }
 
 }  // namespace nebis::gateway

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "base/input/ip_address.hpp"
 #include "nebis/error.hpp"
 
 #include <netinet/in.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 
-#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -31,11 +31,12 @@ struct SocketAddress {
     void set_port(std::uint16_t port) noexcept {
         (any.sa_family == AF_INET ? v4.sin_port : v6.sin6_port) = htons(port);
     }
+    base::IpAddress ip() const noexcept;
     /// Without the port. An IPv4 address that is mapped into IPv6 is shown as IPv4.
-    std::string host() const;
+    std::string host() const { return ip().text(); }
     /// "127.0.0.1:8080", "[::1]:8080" or "unix:/run/app.sock".
     std::string text() const;
-    bool is_loopback() const noexcept;
+    bool is_loopback() const noexcept { return ip().is_loopback(); }
 };
 
 struct HostPort {
@@ -57,16 +58,5 @@ Result<std::vector<SocketAddress>> resolve_host(const std::string& host, std::ui
 
 /// Reads "host:port", ":port" (all interfaces) or "port" (loopback). **Errors**: `misconfigured`.
 Result<SocketAddress> parse_listen_address(std::string_view text);
-
-/// An address, or a network such as 10.0.0.0/8.
-class Network {
-public:
-    static std::optional<Network> parse(std::string_view text);
-    bool contains(const SocketAddress& address) const noexcept;
-
-private:
-    std::array<unsigned char, 16> bytes_{};  ///< IPv4 is mapped into IPv6
-    unsigned bits_ = 128;
-};
 
 }  // namespace nebis::gateway

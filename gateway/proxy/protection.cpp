@@ -2,9 +2,9 @@
 #include "proxy/protection.hpp"
 
 #include "base/digest.hpp"
+#include "base/input/substring.hpp"
 #include "headers.hpp"
 #include "identify/request_forms.hpp"
-#include "net/text.hpp"
 #include "proxy/attempt.hpp"
 #include "proxy/body_budget.hpp"
 #include "proxy/forwarding.hpp"
@@ -178,7 +178,7 @@ std::function<Mismatch()> mismatch_job(const Client& client, Request request) {
 
 const Field* find_key_like_header(const Head& request) {
     const auto found = std::ranges::find_if(
-        request.fields, [](const Field& field) { return contains_ignoring_case(field.name, "idempoten"); });
+        request.fields, [](const Field& field) { return base::contains_ignoring_case(field.name, "idempoten"); });
     return found == request.fields.end() ? nullptr : &*found;
 }
 

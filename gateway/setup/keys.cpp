@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The keys under `gateway` in the configuration.
-#include "admin/settings.hpp"
 #include "callers/webhook.hpp"
+#include "dashboard/site/settings.hpp"
 #include "nebis/gateway.hpp"
 
 #include <utility>
@@ -271,7 +271,7 @@ void add_to(Drivers& drivers) {
     auto& keys = drivers.adapter_keys["gateway"] = listener_keys();
     for (const auto& more : {upstream_keys(), caller_keys(), route_keys(), webhook_keys()})
         keys.insert(keys.end(), more.begin(), more.end());
-    drivers.adapter_keys["dashboard"] = admin::dashboard_keys();
+    dashboard::add_to(drivers);
 }
 
 }  // namespace nebis::gateway

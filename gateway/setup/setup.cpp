@@ -160,7 +160,8 @@ void read_routes(const Section& gateway, Setup& setup) {
 }  // namespace
 
 bool Setup::trusts(const SocketAddress& peer) const noexcept {
-    return std::ranges::any_of(trusted_proxies, [&](const Network& network) { return network.contains(peer); });
+    return std::ranges::any_of(trusted_proxies,
+                               [&](const base::Network& network) { return network.contains(peer.ip()); });
 }
 
 Result<std::shared_ptr<Setup>> load_setup(const Configuration& configuration) {
@@ -172,7 +173,7 @@ Result<std::shared_ptr<Setup>> load_setup(const Configuration& configuration) {
         read_forwarding(gateway, *setup);
         read_routes(gateway, *setup);
         setup->presentation = read_presentation(configuration);
-        if (setup->admin) setup->dashboard = admin::read_settings(configuration).value();
+        if (setup->admin) setup->dashboard = dashboard::read_settings(configuration).value();
         return setup;
     } catch (const IdempotentException& refusal) {
         return refusal.error();

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "admin/settings.hpp"
 #include "base/defaults/behaviours.hpp"
+#include "dashboard/site/settings.hpp"
 #include "nebis/configuration.hpp"
+#include "net/address.hpp"
 #include "setup/private_paths.hpp"
 #include "setup/router.hpp"
 
@@ -26,7 +27,7 @@ struct Setup {
 
     SocketAddress listen;
     std::optional<SocketAddress> admin;
-    admin::Settings dashboard;  ///< read only if there is an admin listener
+    dashboard::Settings dashboard;  ///< read only if there is an admin listener
     std::size_t threads = 1;
     TlsContext tls;  ///< null: plain HTTP
     std::string access_log;
@@ -39,7 +40,7 @@ struct Setup {
     std::chrono::milliseconds header_timeout{}, client_timeout{}, idle_timeout{}, stream_timeout{};
     std::chrono::milliseconds drain_notice{}, drain_timeout{}, token_lifetime{};
 
-    std::vector<Network> trusted_proxies;
+    std::vector<base::Network> trusted_proxies;
     std::vector<std::string> upgrades;
     std::string key_header, fencing_header, caller_header, tenant_header;
     std::vector<std::string> reserved_headers;  ///< only the gateway may send these to the service

@@ -4,6 +4,7 @@
 #include "net/address.hpp"
 #include "net/loop.hpp"
 #include "net/tls.hpp"
+#include "setup/section.hpp"
 
 #include <atomic>
 #include <memory>
@@ -14,8 +15,6 @@
 namespace nebis::gateway {
 
 class Balancer;
-class Section;
-
 /// One URL of an upstream.
 struct Endpoint {
     std::string host;

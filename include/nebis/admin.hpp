@@ -108,6 +108,8 @@ struct RecordView {
     std::optional<StandingEffects> standing = {};
     /// How a gateway named the attempt to its service, such as the id of its `receipt`.
     std::vector<Header> forwarded = {};
+    /// Set by `Admin::show`: an operator gave it its response, which `Admin::settle` can replace. False for a step.
+    bool correctable = false;
 
     bool is_unfinished() const noexcept { return progress && progress->unfinished; }
     bool awaits_acknowledgement() const noexcept { return standing && !is_final(record.status); }
@@ -220,6 +222,7 @@ public:
     /// With the `seen_status` of a finished step, it replaces that step's value while its request is unfinished. The
     /// outcome itself can change only if an operator had settled it, or for one of `RequestProgress::refused_undos`.
     /// With the `seen_status` of a record that `has_server_error`, it replaces that error, also in the lock service.
+    /// With that of a `correctable` record, it replaces the response, but not the outcome.
     Result<ActionResult> settle(const Action& action, const Resolution& resolution) const;
     /// Lets the next retry of a stopped request differ from its earlier attempts as the last one did. Further steps
     /// then run although the skipped or changed ones have finished, which can repeat an effect.

@@ -9,6 +9,9 @@
 #include "runtime/reporting/place_note.hpp"
 #include "runtime/reporting/record_notes.hpp"
 
+#include <boost/json/parse.hpp>
+
+#include <algorithm>
 #include <utility>
 
 namespace nebis::admin {
@@ -76,6 +79,21 @@ Result<void> check_response(Admin::State& state, const runtime::OperationNote& o
         return Error(ErrorKind::misconfigured, "this operation's responses are sealed, but no seal key is set", {},
                      "use the configuration of the instances, which has seal.keys");
     return {};
+}
+
+Result<void> check_json_value(const runtime::OperationNote& operation, const Resolution& resolution) {
+    const Response& response = resolution.response;
+    if (!operation.json_values || resolution.kind != Resolution::Kind::happened || response.body.empty()) return {};
+    // The program's own headers name another format.
+    if (std::ranges::any_of(response.headers, [](const Header& header) { return header.name.starts_with("Nebis-"); }))
+        return {};
+    boost::json::parse_options options;
+    options.max_depth = 1'000;
+    boost::system::error_code error;
+    (void)boost::json::parse(response.body, error, {}, options);
+    if (error == boost::json::error::too_deep || !error) return {};
+    return invalid("the body is not JSON, so a retry could not read it",
+                   R"(give the method's return value as JSON; a text needs double quotes, as in "paid")");
 }
 
 Result<void> check_step_value(const RecordView& view, const Resolution& resolution) {

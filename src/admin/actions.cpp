@@ -87,7 +87,7 @@ public:
                        const auto ready = ensure_unknown(target(), unknown);
                        if (!ready) return ready.error();
                        if (!*ready) return Kind::stale;
-                       if (record().status != unknown.status) (void)state.core.notes().put({lost_owner_note(unknown)});
+                       if (record().status != unknown.status) (void)state.notes().put({lost_owner_note(unknown)});
                        return work(unknown, trail);
                    });
     }
@@ -99,7 +99,7 @@ public:
         const RecordStatus status = record().status;
         const bool as_seen =
             eligible && record().version == action.seen_version && action.seen_status.value_or(status) == status;
-        AuditTrail trail(state.core.notes(), verb, action, record().operation);
+        AuditTrail trail(state.notes(), verb, action, record().operation);
         trail.entry.record_id = found.view.id;
         trail.entry.version = std::min<std::uint64_t>(action.seen_version, INT64_MAX);
         trail.entry.detail = "the record was " + std::string(to_string(status));
@@ -121,7 +121,7 @@ public:
     bool needs_seen_status() const {
         if (action.seen_status || !is_final(record().status) || record().status == RecordStatus::marked) return false;
         if (found.view.cause || state.core.context()->settings.behaviours().purge_requires_status) return true;
-        const auto entries = state.core.notes().client().run([&](AdminSession& session, Deadline deadline) {
+        const auto entries = state.notes().client().run([&](AdminSession& session, Deadline deadline) {
             return session.audit({.record_id = found.view.id, .limit = 1'000}, deadline);
         });
         if (!entries) return !runtime::lacks_admin_tables(entries.error());
@@ -132,7 +132,7 @@ public:
 
     void index() const {
         const SearchEntry entry = settled_entry(found.view, operation);
-        (void)state.core.notes().client().run([&](AdminSession& session, Deadline deadline) {
+        (void)state.notes().client().run([&](AdminSession& session, Deadline deadline) {
             return session.add_entries({&entry, 1}, deadline);
         });
     }
@@ -164,14 +164,15 @@ Result<ActionResult> settle_step_again(const Change& change, const Resolution& r
     });
 }
 
-Result<ActionResult> settle_stored_error(const Change& change, const Resolution& resolution) {
+/// `replaced` describes the old response for the audit log.
+Result<ActionResult> replace_response(const Change& change, const Resolution& resolution, const std::string& replaced) {
     const auto& [view, table] = change.found;
     if (view.progress && resolution.kind == Resolution::Kind::did_not_happen) return runtime::steps_would_run_again();
     runtime::RecordTarget target = change.target();
     if (auto added = add_lock_service(change.state, change.fleet, change.operation, table, target); !added)
         return std::move(added).error();
     auto result = change.run(runtime::audit_action(resolution.kind), true, [&](AuditTrail& trail) {
-        trail.entry.detail += replaced_error_detail(change.found.view);
+        trail.entry.detail += replaced;
         const auto settled = settle_server_error(change.state, target, change.found.table, change.record(), resolution,
                                                  change.action.reason);
         if (settled && *settled) change.index();
@@ -182,7 +183,7 @@ Result<ActionResult> settle_stored_error(const Change& change, const Resolution&
 }
 
 Result<Kind> await_answer(Admin::State& state, const runtime::Question& question, AuditTrail& trail) {
-    const runtime::NoteStore& notes = state.core.notes();
+    const runtime::NoteStore& notes = state.notes();
     if (auto posted = runtime::post_questions(notes, {&question, 1}); !posted) return std::move(posted).error();
     for (const Deadline deadline = runtime::admin_deadline(); std::chrono::steady_clock::now() < deadline;) {
         const auto here = state.core.registry().find_stored(question.operation);
@@ -230,6 +231,7 @@ Result<ActionResult> Admin::settle(const Action& action, const Resolution& resol
     if (!change) return change.error();
     if (resolution.kind == Resolution::Kind::did_not_happen && change->found.view.is_unfinished())
         return runtime::steps_would_run_again();
+    if (auto json = admin::check_json_value(change->operation, resolution); !json) return std::move(json).error();
     if (auto given = admin::check_step_value(change->found.view, resolution); !given) return std::move(given).error();
     if (resolution.kind != Resolution::Kind::did_not_happen)
         if (auto fits = admin::check_response(*state_, change->operation, change->found.table, resolution.response);
@@ -239,7 +241,15 @@ Result<ActionResult> Admin::settle(const Action& action, const Resolution& resol
     if (change->found.view.parent && is_final(status) && action.seen_status == status)
         return admin::settle_step_again(*change, resolution);
     if (change->found.view.has_server_error() && action.seen_status == status)
-        return admin::settle_stored_error(*change, resolution);
+        return admin::replace_response(*change, resolution, admin::replaced_error_detail(change->found.view));
+    if (action.seen_status == status) {
+        const auto correctable = admin::has_settled_response(*state_, change->found.view);
+        if (!correctable) return correctable.error();
+        if (*correctable && runtime::settled_status(resolution.kind) != status)
+            return admin::invalid("the record is settled, and only its response can be corrected",
+                                  "give the same outcome; to let the request run again, purge the record");
+        if (*correctable) return admin::replace_response(*change, resolution, " with an operator's response");
+    }
     return change->decide(runtime::audit_action(resolution.kind), [&](const Record& record, admin::AuditTrail&) {
         const auto settled = runtime::settle_record(change->target(), record, resolution, action.reason);
         if (settled && *settled) change->index();

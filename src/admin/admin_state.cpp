@@ -166,20 +166,21 @@ Result<admin::Fleet> Admin::State::survey() {
             add_tables(fleet.operations[config::stored_name(*resolved)] =
                            runtime::OperationNote::of(settings, *resolved));
     const std::size_t configured = names.size();
-    const auto notes = core.notes().starting_with(runtime::operation_topic, {}, 1'000);
-    fleet.has_notes = notes.has_value();
-    if (!notes && !runtime::lacks_admin_tables(notes.error())) fleet.blocking = notes.error();
-    for (const Note& note : notes ? *notes : std::vector<Note>())
+    const auto announced = notes().starting_with(runtime::operation_topic, {}, 1'000);
+    fleet.has_notes = announced.has_value();
+    if (!announced && !runtime::lacks_admin_tables(announced.error())) fleet.blocking = announced.error();
+    for (const Note& note : announced ? *announced : std::vector<Note>())
         fleet.operations[note.name] = runtime::OperationNote::read(note);
     for (const auto& operation : core.registry().list()) {
         runtime::OperationNote& note = fleet.operations[operation->stored_name];
         note = runtime::OperationNote::of(settings, operation->settings, operation->warnings);
         if (operation->answers_questions()) note.info.has_resolver = true;
+        note.json_values = operation->has_json_values;
     }
     for (const auto& [name, note] : fleet.operations) add_tables(note);
 
     for (std::size_t i = 0; i < names.size(); ++i) {
-        auto shard = core.registry().open_table(names[i]);
+        auto shard = core.registry().open_table_for_operators(names[i]);
         if (!shard) {
             // An announcement may outlast its table.
             const bool gone = i >= configured && shard.error().kind() == ErrorKind::misconfigured;
@@ -206,7 +207,7 @@ Result<std::optional<admin::Located>> Admin::State::locate(const admin::Fleet& f
     RecordView& view = (*found)->view;
     if (auto& response = view.record.response; response && payload::is_spilled(*response))
         response = context.answer_files.whole(*response);
-    runtime::add_cause(fleet.has_notes ? &core.notes() : nullptr, view);
+    runtime::add_cause(fleet.has_notes ? &notes() : nullptr, view);
     remember(view);
     return found;
 }

@@ -58,6 +58,8 @@ namespace nebis {
 struct Admin::State {
     explicit State(Engine of) : engine(std::move(of)), core(*engine.core()) {}
 
+    const runtime::NoteStore& notes() const noexcept { return core.notes_for_operators(); }
+
     /// Reads the fleet's notes and opens its tables. It reports a table that fails, and goes on.
     Result<admin::Fleet> survey();
     /// The same, but a table that fails is an error.

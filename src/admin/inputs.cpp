@@ -12,7 +12,6 @@
 #include <algorithm>
 #include <array>
 #include <cstdio>
-#include <ctime>
 #include <utility>
 
 namespace nebis {
@@ -132,12 +131,15 @@ Result<StoreMillis> parse_time(std::string_view text) {
 std::string format_time(StoreMillis time) {
     constexpr StoreMillis end_of_9999 = 253'402'300'799'999;
     time = std::clamp<StoreMillis>(time, 0, end_of_9999);
-    const std::time_t seconds = time / 1000;
-    std::tm parts{};
-    gmtime_r(&seconds, &parts);
-    std::array<char, 32> text{};
-    const std::size_t size = std::strftime(text.data(), text.size(), "%Y-%m-%dT%H:%M:%S.", &parts);
-    return std::string(text.data(), size) + std::to_string(1000 + time % 1000).substr(1) + "Z";
+    const std::chrono::sys_time<std::chrono::milliseconds> point{std::chrono::milliseconds(time)};
+    const auto midnight = std::chrono::floor<std::chrono::days>(point);
+    const std::chrono::year_month_day date(midnight);
+    const auto of_day = static_cast<int>((point - midnight).count());
+    std::array<char, 64> text{};
+    std::snprintf(text.data(), text.size(), "%04d-%02u-%02uT%02d:%02d:%02d.%03dZ", static_cast<int>(date.year()),
+                  static_cast<unsigned>(date.month()), static_cast<unsigned>(date.day()), of_day / 3'600'000,
+                  of_day / 60'000 % 60, of_day / 1000 % 60, of_day % 1000);
+    return text.data();
 }
 
 }  // namespace nebis

@@ -200,6 +200,7 @@ std::string to_json(const RecordView& view, bool bodies) {
         .flag("has_resolver", view.has_resolver)
         .flag("awaits_outcome", view.awaits_outcome)
         .flag("has_server_error", view.has_server_error())
+        .flag("correctable", view.correctable)
         .raw("progress", progress_json(view.progress))
         .raw("parent", parent_json(view.parent))
         .raw("standing", standing_json(view))

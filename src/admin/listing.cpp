@@ -149,7 +149,7 @@ Result<RecordPage> list_page(Admin::State& state, const Fleet& fleet, const Reco
 Result<std::vector<std::string>> indexed(Admin::State& state, const Fleet& fleet, std::span<const std::int64_t> tags,
                                          std::size_t limit) {
     if (!fleet.has_notes || tags.empty()) return std::vector<std::string>();
-    auto found = state.core.notes().client().run(
+    auto found = state.notes().client().run(
         [&](AdminSession& session, Deadline deadline) { return session.search(tags, limit, deadline); });
     if (!found) return found;
     std::ranges::sort(*found);
@@ -164,7 +164,7 @@ Result<RecordPage> Admin::list(const RecordFilter& filter) const {
     if (!fleet) return fleet.error();
     auto page = admin::list_page(*state_, *fleet, filter);
     if (!page) return page;
-    const runtime::NoteStore* notes = fleet->has_notes ? &state_->core.notes() : nullptr;
+    const runtime::NoteStore* notes = fleet->has_notes ? &state_->notes() : nullptr;
     for (RecordView& view : page->records) {
         state_->remember(view);
         if (view.record.status == RecordStatus::unknown && !runtime::add_cause(notes, view)) notes = nullptr;
@@ -218,7 +218,7 @@ Result<std::vector<AuditEntry>> Admin::audit(const AuditQuery& query) const {
     if (!is_hex(query.before, 32)) return admin::invalid("the cursor is invalid");
     AuditQuery stored = query;
     std::ranges::transform(stored.record_id, stored.record_id.begin(), base::lower);
-    return state_->core.notes().client().run(
+    return state_->notes().client().run(
         [&](AdminSession& session, Deadline deadline) { return session.audit(stored, deadline); });
 }
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "admin/listing.hpp"
+#include "admin/server_errors/settle.hpp"
 #include "admin/step_records.hpp"
 #include "base/ascii.hpp"
 #include "nebis/record_lookup.hpp"
@@ -174,6 +175,8 @@ Result<RecordView> Admin::show(std::string_view record_id) const {
     auto found = state_->locate_id(*fleet, record_id);
     if (!found) return std::move(found).error();
     if (auto added = admin::add_steps(*state_, *fleet, *found); !added) return std::move(added).error();
+    const auto settled = admin::has_settled_response(*state_, found->view);
+    found->view.correctable = settled && *settled;
     if (auto& parent = found->view.parent) {
         const auto correctable = admin::is_correctable(*state_, *fleet, found->view);
         if (!correctable) return correctable.error();
@@ -238,7 +241,7 @@ Result<RecordPage> Admin::reindex(std::string_view cursor) const {
         entries.push_back(runtime::search_entry({record.trace_id, view.key, request_id, left}));
     }
     if (entries.empty()) return page;
-    const auto added = state_->core.notes().client().run(
+    const auto added = state_->notes().client().run(
         [&](AdminSession& session, Deadline deadline) { return session.add_entries(entries, deadline); });
     if (!added) return added.error();
     return page;

@@ -122,7 +122,7 @@ Result<Stats> Admin::stats(std::chrono::milliseconds range, std::string_view ope
     if (range.count() <= 0 || range > std::chrono::days(90)) return admin::invalid("the range must be at most 90 days");
     const auto fleet = state_->survey();
     if (!fleet) return fleet.error();
-    const runtime::NoteStore& notes = state_->core.notes();
+    const runtime::NoteStore& notes = state_->notes();
     const std::string only = fleet->stored_name(operation, state_->core.context()->settings);
     Stats stats;
     stats.to = runtime::wall_clock();
@@ -156,7 +156,7 @@ Result<std::vector<OperationInfo>> Admin::operations() const {
     const auto fleet = state_->fleet();
     if (!fleet) return fleet.error();
     auto day = fleet->has_notes
-                   ? admin::add_up_range(state_->core.notes(), std::chrono::hours(24), runtime::wall_clock(), {})
+                   ? admin::add_up_range(state_->notes(), std::chrono::hours(24), runtime::wall_clock(), {})
                    : admin::Totals{};
     if (!day) return std::move(day).error();
     std::vector<OperationInfo> all;

@@ -133,7 +133,7 @@ Result<std::optional<Located>> unfinished_request_of(const Fleet& fleet, const R
 }
 
 Result<bool> was_settled_by_hand(Admin::State& state, const RecordView& step) {
-    const auto entries = state.core.notes().client().run([&](AdminSession& session, Deadline deadline) {
+    const auto entries = state.notes().client().run([&](AdminSession& session, Deadline deadline) {
         return session.audit({.record_id = step.id, .limit = 1'000}, deadline);
     });
     if (!entries) return lacks_admin_tables(entries.error()) ? Result(false) : entries.error();

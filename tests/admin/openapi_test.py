@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""gateway/admin/openapi.json describes the real routes, parameters and responses."""
+"""dashboard/site/openapi.json describes the real routes, parameters and responses."""
 import base64
 import json
 import re
@@ -10,7 +10,7 @@ from admin_support import ROOT, AdminTest, eventually, main
 from steps_support import Checkouts
 from stores_support import SQLITE
 
-FILE = json.loads((ROOT / "gateway/admin/openapi.json").read_text())
+FILE = json.loads((ROOT / "dashboard/site/openapi.json").read_text())
 OPERATIONS = {(method.upper(), path.removeprefix("/api/v1/")): operation
               for path, methods in FILE["paths"].items() for method, operation in methods.items()}
 
@@ -37,7 +37,7 @@ def request_schema(operation):
 
 class OpenApi(Checkouts, AdminTest):
     def test_routes_and_parameters(self):
-        source = (ROOT / "gateway/admin/api.cpp").read_text()
+        source = (ROOT / "dashboard/site/api.cpp").read_text()
         routes = {(method, path): set(re.findall(r'"(\w+)"', names))
                   for method, path, names in re.findall(r'\{"([A-Z]+)",\s+"([^"]+)",\s+\{(.*?)\}', source, re.DOTALL)}
         self.assertEqual(routes, {

@@ -41,6 +41,7 @@ nebis_junit_test(transactions ${downstream} MODULES transaction-tests SERVERS ma
 nebis_junit_test(applications ${downstream} MODULES application-tests reactive-tests kotlin-tests
                  SERVERS redis mariadb mysql postgres)
 nebis_junit_test(examples ${downstream} MODULES :nebis-example-steps :nebis-example-recipes :nebis-example-notices
+                 :nebis-example-operator
                  SERVERS mysql postgres rabbitmq)
 # These servers use processor time even while they are idle.
 nebis_junit_test(brokers TAGS "(brokers | rocketmq | seata) & !long" LABEL integration PROCESSORS 2

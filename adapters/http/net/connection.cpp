@@ -60,17 +60,6 @@ bool begins_a_request(char c) noexcept { return (c >= 'A' && c <= 'Z') || (c >= 
 
 }  // namespace
 
-std::string_view reason_phrase(int status) noexcept {
-    // Names from RFC 9110 and RFC 8470 that older versions of Beast do not have.
-    if (status == 413) return "Content Too Large";
-    if (status == 422) return "Unprocessable Content";
-    if (status == 425) return "Too Early";
-    const auto known = beast::http::int_to_status(static_cast<unsigned>(status));
-    if (known == beast::http::status::unknown) return "";  // the phrase may be empty (RFC 9112, 4)
-    const auto phrase = beast::http::obsolete_reason(known);
-    return {phrase.data(), phrase.size()};
-}
-
 Connection::Connection(std::shared_ptr<Worker> worker, std::shared_ptr<Common> common, Socket socket,
                        std::shared_ptr<RequestSink> site, const WireOptions& options)
     : worker_(*worker),

@@ -19,6 +19,7 @@ constexpr const char* new_keys_warning =
 /// A script that names a version means the unknown record that it has listed, which a colleague may have settled.
 bool corrects(const RecordView& view, const ActionFlags& flags) {
     if (view.has_server_error()) return flags.again || (!view.cause && !flags.version);
+    if (view.correctable) return flags.again;
     if (!view.parent || !is_final(view.record.status)) return false;
     return flags.again || (view.parent->correctable && !flags.version);
 }
@@ -54,7 +55,8 @@ std::string describe_result(RecordAction verb, const RecordView& before, const s
     }
 }
 
-ExitCode report_stale(const Admin& admin, const Action& action, const ActionResult& result, bool purging) {
+ExitCode report_stale(const Admin& admin, const Action& action, const ActionResult& result, bool purging,
+                      bool correctable) {
     const auto& now = result.current;
     print_note("nebis: nothing was changed: the record " +
                (now ? "has the status '" + status_name(now->record.status) + "' and the version " +
@@ -71,6 +73,8 @@ ExitCode report_stale(const Admin& admin, const Action& action, const ActionResu
                                       : "to replace the value of a finished step, settle it with --again");
     if (now && !purging && now->has_server_error() && !action.seen_status)
         print_note("it has finished with a stored server error; to replace that, settle it with --again");
+    else if (correctable && !action.seen_status)
+        print_note("an operator has settled it; to replace its response, settle it with --again");
     if (now && !now->bodies_error.empty()) print_note("its response cannot be read: " + now->bodies_error);
     const auto entries = admin.audit({.record_id = action.record_id});
     for (const AuditEntry& entry : entries ? *entries : std::vector<AuditEntry>()) {
@@ -112,7 +116,7 @@ ExitCode act(const Admin& admin, RecordAction verb, const bulk::Selected& seen, 
         case ActionResult::Kind::stale:
             if (verb == RecordAction::accept && !view->progress->stopped)
                 print_note("nebis: the request is not stopped");
-            return report_stale(admin, action, *result, purging);
+            return report_stale(admin, action, *result, purging, verb == RecordAction::settle && view->correctable);
         case ActionResult::Kind::undecided:
             print_note(view->progress ? "nebis: the callback has left the request unfinished"
                                       : "nebis: the resolver does not know the outcome");

@@ -4,7 +4,8 @@ if(NOT NEBIS_JNI_INCLUDE)
     return()
 endif()
 
-add_library(nebis_jni MODULE native.cpp consumers.cpp hosts.cpp redis_host.cpp sql_host.cpp steps.cpp crashes.cpp upcall.cpp)
+add_library(nebis_jni MODULE native.cpp consumers.cpp hosts.cpp redis_host.cpp sql_host.cpp steps.cpp crashes.cpp operators.cpp
+                              upcall.cpp)
 target_include_directories(nebis_jni SYSTEM PRIVATE "${NEBIS_JNI_INCLUDE}" "${NEBIS_JNI_INCLUDE}/linux")
 target_link_libraries(nebis_jni PRIVATE nebis_flags nebis_c_static)
 target_link_options(nebis_jni PRIVATE "LINKER:--version-script=${CMAKE_CURRENT_SOURCE_DIR}/exports.map"

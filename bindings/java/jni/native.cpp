@@ -27,17 +27,6 @@ void* as_context(jlong number) { return reinterpret_cast<void*>(number); }
 
 nebis_status timeout_is_ok(nebis_status status) { return status == NEBIS_TIMEOUT ? NEBIS_OK : status; }
 
-/// Calls a function that returns a string through a `char**`.
-template <class Function>
-jbyteArray returned_text(JNIEnv* env, const Function& function) {
-    return guarded(env, [&]() -> jbyteArray {
-        char* text = nullptr;
-        if (!check(env, function(&text)) || text == nullptr) return nullptr;
-        const std::unique_ptr<char, void (*)(char*)> owned(text, nebis_free);
-        return to_array(env, text);
-    });
-}
-
 }  // namespace
 
 nebis_request read_request(Reader& in, nebis_request& received) {
@@ -74,8 +63,6 @@ nebis_request read_request(Reader& in, nebis_request& received) {
     return request;
 }
 
-namespace {
-
 nebis_result read_result(Reader& in) {
     nebis_result result{};
     result.size = sizeof result;
@@ -91,6 +78,8 @@ nebis_result read_result(Reader& in) {
     result.flags = static_cast<std::uint64_t>(in.number());
     return result;
 }
+
+namespace {
 
 void ask_java(JNIEnv* env, const JavaResolver& resolver, const nebis_question& question, nebis_resolution* resolution) {
     Writer out;

@@ -3,6 +3,8 @@
 
 #include "packing.hpp"
 
+#include <memory>
+
 /// What the files with native methods share.
 namespace nebis::jni {
 
@@ -42,7 +44,19 @@ auto guarded(JNIEnv* env, const Function& function) -> decltype(function()) {
     }
 }
 
+/// Calls a function that returns a string through a `char**`.
+template <class Function>
+jbyteArray returned_text(JNIEnv* env, const Function& function) {
+    return guarded(env, [&]() -> jbyteArray {
+        char* text = nullptr;
+        if (!check(env, function(&text)) || text == nullptr) return nullptr;
+        const std::unique_ptr<char, void (*)(char*)> owned(text, nebis_free);
+        return to_array(env, text);
+    });
+}
+
 /// The request may point to `received`.
 nebis_request read_request(Reader& in, nebis_request& received);
+nebis_result read_result(Reader& in);
 
 }  // namespace nebis::jni

@@ -10,9 +10,13 @@ function requestActions({ has_difference }: Progress, hasCallback: boolean): Act
   return actions;
 }
 
+/** An earlier decision gave the record a value or a response, which can be replaced. */
+export const isCorrectable = (record: StoredRecord) =>
+  (record.correctable && !record.has_server_error) || Boolean(record.parent?.correctable);
+
 export function settleActions(record: StoredRecord): Action[] {
   if (record.progress?.unfinished) return requestActions(record.progress, record.has_resolver);
-  if (record.parent?.correctable) return [record.status === "rejected" ? "refused" : "happened"];
+  if (isCorrectable(record)) return [record.status === "rejected" ? "refused" : "happened"];
   if (record.has_server_error) return ["happened", record.progress ? "refused" : "did-not-happen"];
   if (!record.awaits_outcome) return [];
   return record.has_resolver ? ["happened", "did-not-happen", "ask"] : ["happened", "did-not-happen"];
@@ -30,7 +34,7 @@ export function ActionButtons({ record, actions }: { record: StoredRecord; actio
           class={action === "purge" || action === "accept-difference" ? "danger" : undefined}
           onClick={() => startAction(action, record)}
         >
-          {record.parent?.correctable && action !== "purge" ? t.steps.correct : t.actions.buttons[action]}
+          {isCorrectable(record) && action !== "purge" ? t.steps.correct : t.actions.buttons[action]}
         </button>
       ))}
     </div>

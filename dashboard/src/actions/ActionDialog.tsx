@@ -8,6 +8,7 @@ import { Text } from "../components/Text";
 import { t } from "../i18n";
 import { useShell } from "../lib/context";
 import { duration } from "../lib/format";
+import { isCorrectable } from "./ActionButtons";
 import {
   Choice,
   emptyResponse,
@@ -33,7 +34,7 @@ function send(action: Action, record: StoredRecord, reason: string, draft: Respo
     content_type: (action === "happened" && draft.contentType.trim()) || undefined,
     exception_type: (action === "refused" && draft.exceptionType.trim()) || undefined,
   };
-  const corrects = record.has_server_error || record.parent?.correctable ? record.status : undefined;
+  const corrects = record.has_server_error || isCorrectable(record) ? record.status : undefined;
   return post(`${path}/settle`, { ...common, outcome: action, corrects, ...response });
 }
 
@@ -97,7 +98,8 @@ export function ActionDialog({ initial, record, onClose }: ActionDialogProps) {
   }
 
   const settles = isOutcome(action);
-  const title = t.actions.titles[settles ? "settle" : action];
+  const keepsOutcome = settles && !record.parent && isCorrectable(record);
+  const title = keepsOutcome ? t.actions.correctTitle : t.actions.titles[settles ? "settle" : action];
   const risky = action === "purge" || action === "did-not-happen" || action === "accept-difference";
   const uncertain =
     error && (error.status === 0 || error.status >= 500) && error.problem.code !== "admin-tables-missing";
@@ -111,7 +113,7 @@ export function ActionDialog({ initial, record, onClose }: ActionDialogProps) {
         }}
       >
         <RecordSummary record={record} />
-        {settles && (
+        {settles && !keepsOutcome && (
           <Choice<Action>
             name="outcome"
             legend={t.actions.outcome}

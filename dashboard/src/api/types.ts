@@ -107,6 +107,7 @@ export interface StoredRecord {
   /** It is unknown, or its lease has ended. */
   awaits_outcome: boolean;
   has_server_error: boolean;
+  correctable: boolean;
   /** Set for a request with steps. */
   progress: Progress | null;
   /** Set for a step. */

@@ -398,6 +398,7 @@ export const en = {
     emptyHelp: "Settling or purging a record, here or on the command line, adds an entry.",
   },
   actions: {
+    correctTitle: "Replace the response that an operator gave",
     buttons: {
       happened: "Happened",
       "did-not-happen": "Did not happen",

@@ -380,6 +380,7 @@ export const zh: Messages = {
     emptyHelp: "在这里或通过命令行裁定、清除记录后，会留下一条日志。",
   },
   actions: {
+    correctTitle: "替换运维人员填写的响应",
     buttons: {
       happened: "已生效",
       "did-not-happen": "未生效",

@@ -24,6 +24,10 @@ export const zhPhrases: [RegExp, string][] = [
   [/; the receipt middleware refuses the gateway's signature$/, "；回执中间件拒绝了网关的签名"],
   [/; the receipt middleware gave no valid answer$/, "；回执中间件没有给出有效答复"],
 
+  // Settling
+  [/^the body is not JSON, .*/, "响应体不是 JSON，重试时无法读取"],
+  [/^give the method's return value as JSON.*/, '请以 JSON 填写方法的返回值；文本需要双引号，如 "paid"'],
+
   // Key rules
   [/^header (\S+), /, "请求头 $1, "],
   [/^one-time token (\S+), /, "一次性令牌 $1, "],

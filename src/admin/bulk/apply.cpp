@@ -93,7 +93,7 @@ private:
     }
 
     Result<void> write_entries() const {
-        return state_.core.notes().client().run(
+        return state_.notes().client().run(
             [&](AdminSession& session, Deadline deadline) { return session.put_audits(entries_, deadline); });
     }
 
@@ -110,7 +110,7 @@ private:
         for (std::size_t i = 0; i < steps_.size(); ++i)
             if (succeeded(i) && seen(i).status == RecordStatus::processing)
                 causes.push_back(admin::lost_owner_note(seen(i)));
-        (void)state_.core.notes().put(std::move(causes));
+        (void)state_.notes().put(std::move(causes));
     }
 
     /// One at a time, because a store has few admin sessions. After an outage, the rest would only wait for it too.
@@ -135,7 +135,7 @@ private:
         for (std::size_t i = 0; i < steps_.size(); ++i)
             if (succeeded(i)) entries.push_back(admin::settled_entry(steps_[i].view, operation_));
         if (entries.empty()) return;
-        (void)state_.core.notes().client().run(
+        (void)state_.notes().client().run(
             [&](AdminSession& session, Deadline deadline) { return session.add_entries(entries, deadline); });
     }
 

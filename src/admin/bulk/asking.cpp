@@ -38,7 +38,7 @@ void add_decided_elsewhere(const admin::Table& table, const std::vector<runtime:
 Result<std::map<std::string, std::string>> ask_resolvers(Admin::State& state, const admin::Table& table,
                                                          std::vector<runtime::Question> questions,
                                                          const std::function<bool(std::size_t)>& keep_waiting) {
-    const runtime::NoteStore& notes = state.core.notes();
+    const runtime::NoteStore& notes = state.notes();
     const auto now = [] { return std::chrono::steady_clock::now(); };
     const auto unsure = [](const Error& error) {
         return Error(ErrorKind::maybe_applied, error.message(), error.detail());

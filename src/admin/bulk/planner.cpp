@@ -152,6 +152,7 @@ Result<Resolution> Planner::resolve(const RecordView& view, Outcome outcome, con
         return std::move(fits).error();
     Resolution resolution{outcome == Outcome::happened ? Resolution::Kind::happened : Resolution::Kind::refused,
                           *std::move(response)};
+    if (auto json = admin::check_json_value(operation(view), resolution); !json) return std::move(json).error();
     if (auto given = admin::check_step_value(view, resolution); !given) return std::move(given).error();
     return resolution;
 }
@@ -198,7 +199,7 @@ Result<std::unordered_map<std::string, AuditEntry>> Planner::earlier_actions() c
     // Returns the cursor of the next page.
     const auto read = [&](const AuditQuery& query) -> Result<std::string> {
         if (auto checked = candidates.checkpoint(); !checked) return std::move(checked).error();
-        const auto entries = state_.core.notes().client().run(
+        const auto entries = state_.notes().client().run(
             [&](AdminSession& session, Deadline deadline) { return session.audit(query, deadline); });
         if (!entries) return entries.error();
         if (request.again || request.verb == Verb::ask) return std::string();  // the table exists

@@ -64,6 +64,19 @@ Result<bool> replace_and_verify(runtime::AdminClient& client, const Record& stor
 
 }  // namespace
 
+Result<bool> has_settled_response(Admin::State& state, const RecordView& view) {
+    if (view.archived || view.parent || view.standing || !is_terminal(view.record.status)) return false;
+    const auto entries = state.notes().client().run([&](AdminSession& session, Deadline deadline) {
+        return session.audit({.record_id = view.id, .limit = 1'000}, deadline);
+    });
+    if (!entries) return lacks_admin_tables(entries.error()) ? Result(false) : entries.error();
+    const auto last = std::ranges::find(*entries, "done", &AuditEntry::result);
+    const auto outcome =
+        view.record.status == RecordStatus::rejected ? Resolution::Kind::refused : Resolution::Kind::happened;
+    return last != entries->end() && last->action == runtime::audit_action(outcome) &&
+           is_about_current_attempt(*last, view.record);
+}
+
 Result<bool> settle_server_error(Admin::State& state, const runtime::RecordTarget& target, const Table& table,
                                  const Record& seen, const Resolution& resolution, std::string_view reason) {
     runtime::AdminClient& client = *table.shard.admin;

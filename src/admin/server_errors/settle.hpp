@@ -5,7 +5,10 @@
 
 namespace nebis::admin {
 
-/// Replaces the result of a record that `has_server_error`. `target` needs its lock service.
+/// See `RecordView::correctable`.
+Result<bool> has_settled_response(Admin::State& state, const RecordView& view);
+
+/// Replaces the result of a record that `has_server_error` or is correctable. `target` needs its lock service.
 /// Returns false if the record no longer has the version and status that were `seen`.
 Result<bool> settle_server_error(Admin::State& state, const runtime::RecordTarget& target, const Table& table,
                                  const Record& seen, const Resolution& resolution, std::string_view reason);

@@ -5,7 +5,11 @@
 #include "base/json_writer.hpp"
 #include "base/utf8.hpp"
 
+// The portable library may need nothing but the system's C library, which has iconv only on Linux.
+#if defined(__linux__) || !defined(NEBIS_PORTABLE)
+#define NEBIS_HAS_ICONV
 #include <iconv.h>
+#endif
 
 #include <algorithm>
 #include <array>
@@ -67,6 +71,7 @@ Error undecodable(std::string_view before, const std::string& encoding) {
 
 Result<std::string> to_utf8(std::string_view bytes, const std::string& encoding) {
     if (encoding == "UTF-8") return std::string(bytes);
+#ifdef NEBIS_HAS_ICONV
     // A name with "//IGNORE" would drop characters silently.
     const auto in_name = [](char c) { return base::is_alpha(c) || base::is_digit(c) || c == '-' || c == '_'; };
     auto* const none = reinterpret_cast<iconv_t>(-1);
@@ -87,6 +92,10 @@ Result<std::string> to_utf8(std::string_view bytes, const std::string& encoding)
         if (failed) return undecodable(text, encoding);
     }
     return text;
+#else
+    return bad_input("the portable library cannot read the encoding " + in_quotes(encoding) + " on this system",
+                     "save the file as CSV in UTF-8, or as a workbook");
+#endif
 }
 
 }  // namespace

@@ -5,19 +5,18 @@
 
 namespace nebis::runtime {
 
-constexpr std::size_t max_admin_sessions = 3;
-
 Result<void> AdminClient::Loan::take(Deadline deadline) {
     if (!client.supported())
         return Error(ErrorKind::unsupported,
                      "the store '" + std::string(client.store().name()) + "' cannot list records or keep an audit log",
                      {}, "implement nebis::AdminStore in its driver");
     {
-        std::unique_lock lock(client.mutex_);
-        client.idle_.reserve(max_admin_sessions);  // so that returning a session cannot throw
-        if (!client.returned_.wait_until(lock, deadline, [&] { return client.busy_ < max_admin_sessions; }))
+        Turns& turns = *client.turns_;
+        std::unique_lock lock(turns.mutex);
+        client.idle_.reserve(turns.most);  // so that returning a session cannot throw
+        if (!turns.returned.wait_until(lock, deadline, [&] { return turns.busy < turns.most; }))
             return Error(ErrorKind::overloaded, "all admin connections to the store are busy", {}, "try again");
-        ++client.busy_;
+        ++turns.busy;
         counted = true;
         reused = !client.idle_.empty();
         if (reused) {
@@ -39,14 +38,14 @@ bool AdminClient::Loan::worth_repeating(const Error& error, Deadline deadline) c
 
 AdminClient::Loan::~Loan() {
     if (!counted) return;
-    const std::lock_guard lock(client.mutex_);
+    const std::lock_guard lock(client.turns_->mutex);
     if (healthy) client.idle_.push_back(std::move(session));
-    --client.busy_;
-    client.returned_.notify_one();
+    --client.turns_->busy;
+    client.turns_->returned.notify_one();
 }
 
 void AdminClient::close() {
-    const std::lock_guard lock(mutex_);
+    const std::lock_guard lock(turns_->mutex);
     idle_.clear();
 }
 

@@ -29,9 +29,24 @@ inline bool is_denied(const Error& error) {
 /// A small pool of admin sessions on one record table. **Threads**: safe.
 class AdminClient {
 public:
+    /// Limits the sessions in use. Several clients may share it.
+    struct Turns {
+        explicit Turns(std::size_t limit) noexcept : most(limit) {}
+
+        const std::size_t most;
+        std::mutex mutex;  ///< guards `busy`, and the idle sessions of those clients
+        std::condition_variable returned;
+        std::size_t busy = 0;
+    };
+
     /// `store` is the driver's own, without seals. Unless `enabled`, it is treated as having no admin tables.
     explicit AdminClient(std::shared_ptr<Store> store, bool enabled = true)
-        : store_(std::move(store)), admin_(enabled ? dynamic_cast<AdminStore*>(store_.get()) : nullptr) {}
+        : store_(std::move(store)),
+          admin_(enabled ? dynamic_cast<AdminStore*>(store_.get()) : nullptr),
+          turns_(std::make_shared<Turns>(3)) {}
+    /// A client of the same table with sessions of its own.
+    AdminClient(const AdminClient& other, std::shared_ptr<Turns> turns)
+        : store_(other.store_), admin_(other.admin_), turns_(std::move(turns)) {}
 
     Store& store() const noexcept { return *store_; }
     bool supported() const noexcept { return admin_ != nullptr; }
@@ -68,10 +83,8 @@ private:
 
     const std::shared_ptr<Store> store_;
     AdminStore* const admin_;
-    std::mutex mutex_;
-    std::condition_variable returned_;
+    const std::shared_ptr<Turns> turns_;
     std::vector<std::unique_ptr<AdminSession>> idle_;
-    std::size_t busy_ = 0;
 };
 
 }  // namespace nebis::runtime

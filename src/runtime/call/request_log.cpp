@@ -8,6 +8,7 @@
 #include "base/exception_info.hpp"
 #include "runtime/attempt/foreign_exception.hpp"
 #include "runtime/attempt/step_run.hpp"
+#include "telemetry/settle_hint.hpp"
 
 #include <cctype>
 #include <unordered_map>
@@ -128,6 +129,7 @@ public:
             hide_secrets(ctx_, thrown.text);
             event.detail = thrown.text;
         }
+        if (needs_operator) event.hint = telemetry::settle_hint;
         if (result.from_inner_call() && unknown)
             event.hint =
                 "the exception came from a protected call inside the handler, so it says nothing about this "
@@ -207,6 +209,7 @@ void log_answer(const CallContext& context, const AttemptResult& result, const A
             event.message = answer.outcome == Outcome::fenced_off
                                 ? "an attempt lost its record to another one; its result was not recorded"
                                 : "the outcome of a request is unknown";
+            if (answer.outcome == Outcome::outcome_unknown) event.hint = telemetry::settle_hint;
             lines.error(context.operation->unknown_lines, event, error);
         } else if (unavailable) {
             event.level = telemetry::Level::error;

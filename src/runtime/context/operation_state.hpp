@@ -67,7 +67,8 @@ public:
     bool answers_questions() const noexcept { return rules.resolver || abandoned.is_open(); }
 
     mutable AbandonedRunner abandoned;
-    std::atomic<bool> note_is_outdated{false};  ///< a callback was added after the operation was announced
+    std::atomic<bool> note_is_outdated{false};  ///< something was added after the operation was announced
+    std::atomic<bool> has_json_values{false};   ///< see `OperationNote::json_values`
     std::atomic<bool> warned_of_arguments{false}, warned_of_failure_type{false};  ///< for a step
     std::atomic<fakes::StepFault> next_fault{};
     std::atomic<bool> has_partial_undo{false}, has_run_steps{false};  ///< for a request with steps

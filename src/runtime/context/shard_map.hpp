@@ -26,6 +26,8 @@ struct Shard {
     std::shared_ptr<RemoteWaiters> changes;
     std::vector<std::string> cautions{};
     std::shared_ptr<AdminClient> admin{};
+    /// Takes the place of `admin` in `Admin`, so that a slow list cannot delay the notes that requests write.
+    std::shared_ptr<AdminClient> admin_for_operators{};
 };
 
 /// Maps a key to its record table by hash. During a split, a key of the second half of the tables is looked up in the

@@ -125,12 +125,33 @@ Result<Shard> Backends::table(const std::string& data_source, const std::string&
         log.write({.level = telemetry::Level::warn, .message = "configuration", .detail = caution});
 
     shard.admin = std::make_shared<AdminClient>(store, settings.reporting.admin_tables);
+    shard.admin_for_operators =
+        parts_.options.background ? std::make_shared<AdminClient>(*shard.admin, operators_turns_) : shard.admin;
     shard.store = StoreClient::make(payload::sealed(std::move(store), context_.sealing), data_source,
                                     client_options(settings, source), context_.timers,
                                     ClientMetrics(context_.telemetry, data_source));
     on_open_(shard);  // first, so that every table in `tables_` has its maintenance scheduled
     const std::lock_guard lock(mutex_);
     tables_.emplace(name, shard);
+    return shard;
+}
+
+Result<Shard> Backends::table_for_operators(const std::string& data_source, const std::string& table_name) {
+    auto shard = table(data_source, table_name);
+    if (!shard) return shard;
+    shard->admin = shard->admin_for_operators;
+    if (!parts_.options.background || shard->store->direct()) return shard;
+    std::shared_ptr<StoreClient>& own = operators_clients_[shard->store.get()];
+    if (!own) {
+        const auto& sources = context_.settings.data_sources;
+        const auto source = sources.find(data_source);
+        ClientOptions options =
+            client_options(context_.settings, source == sources.end() ? config::DataSource() : source->second);
+        options.max_sessions = 1;
+        own = StoreClient::make(shard->store->store(), data_source, options, context_.timers,
+                                ClientMetrics(context_.telemetry, data_source));
+    }
+    shard->store = own;
     return shard;
 }
 
@@ -176,7 +197,10 @@ void Backends::stop() {
     for (auto& [name, shard] : tables_) {
         shard.store->stop();
         shard.admin->close();
+        shard.admin_for_operators->close();
     }
+    for (auto& [of_requests, client] : operators_clients_)
+        if (client) client->stop();
     for (auto& [name, client] : gates_)
         if (client) client->stop();
 }

@@ -32,6 +32,8 @@ public:
 
     Result<std::shared_ptr<GateClient>> gate(const std::string& name);
     Result<Shard> table(const std::string& data_source, const std::string& table_name);
+    /// The same table for operators. In an engine that serves requests, it has a few connections of its own.
+    Result<Shard> table_for_operators(const std::string& data_source, const std::string& table_name);
     /// All record tables of an operation that uses `gate`.
     Result<std::vector<Shard>> shards(const config::OperationSettings& operation, const GateClient* gate);
 
@@ -53,6 +55,8 @@ private:
     const OnOpen on_open_;
     Gates gates_;
     Tables tables_;
+    std::map<const StoreClient*, std::shared_ptr<StoreClient>> operators_clients_;  ///< by the client of the requests
+    const std::shared_ptr<AdminClient::Turns> operators_turns_ = std::make_shared<AdminClient::Turns>(2);
     std::map<std::pair<const StoreClient*, const GateClient*>, std::shared_ptr<RemoteWaiters>> waiters_;
 };
 

@@ -121,6 +121,7 @@ Result<void> Core::start_reporter(const Shard& default_table) {
     Components& components = *components_;
     const config::Settings& settings = context()->settings;
     components.operations.use_notes(components.notes.emplace(default_table.admin, settings.defaults.table));
+    components.notes_for_operators.emplace(default_table.admin_for_operators, settings.defaults.table);
     std::shared_ptr<OperationState> canary;
     if (settings.reporting.canary) {
         const auto [own_settings, policy] = canary_setup(settings);

@@ -34,6 +34,8 @@ public:
     Scheduler& scheduler() noexcept { return *components_->scheduler; }
     Reporter& reporter() noexcept { return *components_->reporter; }
     const NoteStore& notes() const noexcept { return *components_->notes; }
+    /// The same notes, on the connections of `Shard::admin_for_operators`.
+    const NoteStore& notes_for_operators() const noexcept { return *components_->notes_for_operators; }
     OperationRegistry& registry() noexcept { return components_->operations; }
     const Drivers& drivers() const noexcept { return parts_.drivers; }
     bool inherited() const noexcept { return context()->inherited(); }
@@ -62,7 +64,7 @@ private:
         Backends backends;
         std::unique_ptr<Scheduler> scheduler;
         OperationRegistry operations;
-        std::optional<NoteStore> notes;
+        std::optional<NoteStore> notes, notes_for_operators;
         std::unique_ptr<Reporter> reporter;
         std::shared_ptr<Components> leaked;  ///< points to itself if no thread could be started to stop it
     };

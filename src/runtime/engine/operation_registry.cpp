@@ -158,6 +158,11 @@ Result<Shard> OperationRegistry::open_table(const config::TableName& name) {
     return backends_.table(name.data_source, name.table);
 }
 
+Result<Shard> OperationRegistry::open_table_for_operators(const config::TableName& name) {
+    const std::lock_guard one_at_a_time(adding_);
+    return backends_.table_for_operators(name.data_source, name.table);
+}
+
 Result<std::shared_ptr<GateClient>> OperationRegistry::open_gate(const std::string& name) {
     if (!name.empty() && !context_.settings.locks.contains(name))
         return Error(ErrorKind::misconfigured, "there is no lock service '" + name + "'", {},

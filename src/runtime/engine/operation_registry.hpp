@@ -44,6 +44,7 @@ public:
     Result<std::shared_ptr<OperationState>> build_unlisted(const config::Settings& global, const Policy& policy);
     /// Open a record table or a lock service that no registered operation may need.
     Result<Shard> open_table(const config::TableName& name);
+    Result<Shard> open_table_for_operators(const config::TableName& name);
     Result<std::shared_ptr<GateClient>> open_gate(const std::string& name);
     /// Call it before the first registration. A refused key rule is noted there.
     void use_notes(const NoteStore& notes) noexcept { notes_ = &notes; }

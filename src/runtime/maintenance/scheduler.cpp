@@ -11,6 +11,7 @@
 #include "runtime/maintenance/held_keys.hpp"
 #include "runtime/maintenance/record_actions.hpp"
 #include "runtime/maintenance/step_keeper.hpp"
+#include "telemetry/settle_hint.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -127,6 +128,7 @@ Result<std::size_t> Scheduler::recover(StoreClient& store, const RecoverRequest&
         }
         const bool has_steps = operation && !operation->settings.steps.empty();
         if (operation && !has_steps) operation->metrics.recoveries[telemetry::RecoveredTo::unknown].add();
+        const bool is_held = !has_steps && (!operation || operation->settings.on_unknown != OnUnknown::retry);
         context_->telemetry->log->write({.level = telemetry::Level::warn,
                                          .message = has_steps ? "an attempt never ended; its request is unfinished"
                                                               : "an attempt never ended; its outcome is unknown",
@@ -134,7 +136,8 @@ Result<std::size_t> Scheduler::recover(StoreClient& store, const RecoverRequest&
                                          .key_hash = telemetry::key_hash(record.trace_id),
                                          .attempt = record.attempts,
                                          .version = record.version,
-                                         .store = store.data_source()});
+                                         .store = store.data_source(),
+                                         .hint = is_held ? telemetry::settle_hint : ""});
         context_->telemetry->feed.add(
             {.trace_id = record.trace_id, .version = record.version, .witness = "recovery", .kind = "lost-owner"});
         resolve_hooked(store, record);

@@ -25,6 +25,7 @@ struct OperationNote {
     std::chrono::milliseconds local_cache{};
     std::size_t max_response_bytes = 0;
     bool sealed = false;
+    bool json_values = false;  ///< the program reads the body of a success as JSON
     std::optional<std::chrono::milliseconds> unknown_retention = {};
 };
 

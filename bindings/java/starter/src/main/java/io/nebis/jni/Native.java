@@ -31,6 +31,14 @@ final class Native {
 
     static native void checkLock(long engine);
 
+    static native byte[] openDashboard(long engine, boolean onLoopback);
+
+    static native byte[] serveDashboard(long engine, byte[] request);
+
+    static native byte[] callAdminApi(long engine, byte[] call, byte[] result);
+
+    static native void declareJsonValues(long operation);
+
     static native byte[] storeLocation(long engine, byte[] dataSource);
 
     static native byte[] urlLocation(byte[] arguments);

@@ -115,6 +115,14 @@ public final class NativeOperation {
         return Blocking.claim(() -> engine.use(unused -> Native.noteRequest(handle, packed)));
     }
 
+    /** Makes the operators' tools refuse a success whose body is not JSON. */
+    public void declareJsonValues() {
+        engine.use(unused -> {
+            Native.declareJsonValues(handle);
+            return null;
+        });
+    }
+
     /** Deletes all records of the operation. */
     public void clearRecords() {
         engine.useBlocking(unused -> {

@@ -101,7 +101,7 @@ final class Call {
     /** Returns the delay before the next request, or null if the caller gets this response. */
     synchronized Duration delayAfter(Reply reply) {
         if (!reply.replayed() && reply.isUnknown()) {
-            throw unknown("was answered with " + reply.problem() + ". Look up its record with `nebis records`", null);
+            throw unknown("was answered with " + reply.problem() + ". Look up its record on the dashboard", null);
         }
         if (!reply.replayed() && (reply.isInProgress() || waiting && reply.isUnavailable())) {
             boolean hasSeconds = reply.retryAfter() != null && reply.retryAfter().matches("\\d{1,9}");

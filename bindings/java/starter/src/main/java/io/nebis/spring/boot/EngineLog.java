@@ -6,6 +6,7 @@ import io.nebis.jni.NativeException;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -14,13 +15,18 @@ import org.slf4j.event.Level;
 final class EngineLog implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger("io.nebis.engine");
     private static final long WAIT_MILLIS = 50;
+    /** The engine's hint for a held key names a program that the application's team may not have. */
+    private static final String SETTLE_HINT = "settle it on the dashboard, or with `nebis records settle`";
 
     private final NativeEngine engine;
+    private final Supplier<String> dashboardUrl;
     private final Thread thread = new Thread(this::run, "nebis-log");
     private volatile boolean closing;
 
-    EngineLog(NativeEngine engine) {
+    /** {@code dashboardUrl} gives null while no dashboard is served. */
+    EngineLog(NativeEngine engine, Supplier<String> dashboardUrl) {
         this.engine = engine;
+        this.dashboardUrl = dashboardUrl;
         thread.setDaemon(true);
         thread.start();
     }
@@ -37,7 +43,7 @@ final class EngineLog implements AutoCloseable {
         }
     }
 
-    private static void forward(String line) {
+    private void forward(String line) {
         Map<String, Object> fields;
         try {
             fields = new LinkedHashMap<>(EngineJson.parseMap(line));
@@ -55,9 +61,17 @@ final class EngineLog implements AutoCloseable {
         if ("configuration".equals(fields.get("msg"))) {
             fields.computeIfPresent("detail", (name, detail) -> StartupErrors.withPropertyNames(detail.toString()));
         }
+        fields.replace("hint", SETTLE_HINT, whereToSettle());
         StringBuilder text = new StringBuilder(String.valueOf(fields.remove("msg")));
         fields.forEach((name, value) -> text.append(' ').append(name).append('=').append(quoted(value.toString())));
         LOG.atLevel(level).log("{}", text);
+    }
+
+    private String whereToSettle() {
+        String url = dashboardUrl.get();
+        return url != null ? "settle it on the dashboard at " + url
+                : "settle it on the dashboard, which " + NebisSettings.PREFIX + EmbeddedDashboard.SWITCH
+                        + "=true serves, or with the bean IdempotentOperator";
     }
 
     /** A value may come from a client, so it must not start a new line or look like another field. */

@@ -74,8 +74,13 @@ public class NebisEngineAutoConfiguration {
 
     @Bean
     @Lazy(false)
-    EngineLog nebisLog(NativeEngine engine) {
-        return new EngineLog(engine);
+    EngineLog nebisLog(NativeEngine engine, EmbeddedDashboard dashboard) {
+        return new EngineLog(engine, dashboard::url);
+    }
+
+    @Bean
+    EmbeddedDashboard nebisDashboard(NativeEngine engine, NebisSettings settings) {
+        return new EmbeddedDashboard(engine, settings);
     }
 
     @Bean

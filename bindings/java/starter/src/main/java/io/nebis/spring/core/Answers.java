@@ -245,7 +245,8 @@ final class Answers {
             // Jackson's message may quote the stored value.
             LOG.error("Operation '" + invocation.bizType() + "': a stored value cannot be read as "
                     + invocation.method().getGenericReturnType().getTypeName() + " (" + e.getClass().getSimpleName()
-                    + "). Keep the type compatible with the records of the retention period.");
+                    + "). Keep the type compatible with the records of the retention period. If an operator gave the "
+                    + "value, correct it on the dashboard.");
             throw Problems.doneNotStored(e);
         }
     }

@@ -4,13 +4,10 @@ package io.nebis.spring.core;
 import io.nebis.jni.Certainty;
 import io.nebis.jni.Header;
 import io.nebis.jni.NativeResolver;
-import io.nebis.jni.Response;
 import io.nebis.jni.Result;
 import io.nebis.spring.Idempotent;
 import io.nebis.spring.IdempotentOutcomeResolver;
 import io.nebis.spring.IdempotentOutcomeResolver.Finding;
-import io.nebis.spring.method.ValueCodec;
-import io.nebis.spring.web.HttpValues;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -27,7 +24,6 @@ import java.util.concurrent.TimeoutException;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.springframework.beans.factory.BeanFactory;
-import org.springframework.util.ClassUtils;
 
 /**
  * Passes the engine's questions to a resolver bean. The bean never runs on a retry's own thread, where a transaction
@@ -128,43 +124,14 @@ final class BeanResolver extends NativeResolver {
                 "public".equals(scope) || question.tenant().isEmpty() ? null : question.tenant(),
                 retry.map(call -> Arrays.stream(call.arguments()).toList()).orElse(List.of()),
                 Duration.ofMillis(question.timeoutMillis())));
-        return switch (finding.certainty()) {
-            case DONE -> happened(finding.value(), retry);
-            case REJECTED -> refused((Throwable) finding.value());
-            case NOT_EXECUTED -> Result.failed(Certainty.NOT_EXECUTED, "the resolver found no effect");
-            default -> null;
-        };
-    }
-
-    private Result happened(Object found, Optional<Invocation> retry) {
-        if (method.values().isVoid()) {
-            return method.stored().success(null);
-        }
-        if (found == null) {
-            return Result.doneNotStored();
-        }
-        Class<?> declared = method.values().valueClass();
-        Object value = HttpValues.isEntity(declared) && !declared.isInstance(found)
-                ? HttpValues.join(200, List.of(), found) : found;
-        Class<?> stored = ValueCodec.storedClass(method.method(), method.targetClass());
-        if (!ClassUtils.isAssignableValue(declared, value)
-                || !ClassUtils.isAssignableValue(stored, HttpValues.bodyOf(value))) {
-            throw new IllegalArgumentException("it found a " + found.getClass().getName() + "; return a "
-                    + stored.getName() + ", as the method does");
-        }
-        Result result = method.stored().success(value);
-        Response response = result.response().with(List.of(RESOLVED));
-        return result.notStored() ? result
-                : Result.done(retry.map(call -> method.replayRules().stamp(response, call)).orElse(response));
-    }
-
-    private Result refused(Throwable refusal) {
-        return new Result(Certainty.REJECTED, method.exceptions().encode(refusal).with(List.of(RESOLVED)), false,
-                FailureClassifier.typeNames(refusal));
+        Result result = Findings.encode(method, finding);
+        boolean hasValue = finding.certainty() == Certainty.DONE && !result.notStored() && !method.values().isVoid();
+        return hasValue && retry.isPresent() ? Result.done(method.replayRules().stamp(result.response(), retry.get()))
+                : result;
     }
 
     private void warn(String what, Throwable cause) {
         LOG.warn("Operation '" + operation + "': the resolver '" + beanName + "' " + what + ", so the outcome stays "
-                + "unknown. A retry or `nebis records ask` asks it again.", cause);
+                + "unknown. A retry or an operator asks it again.", cause);
     }
 }

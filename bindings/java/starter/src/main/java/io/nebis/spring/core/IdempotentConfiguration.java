@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
+import io.nebis.spring.IdempotentOperator;
 import io.nebis.spring.IdempotentRecords;
 import io.nebis.spring.IdempotentTokenService;
 import io.nebis.spring.boot.NebisSettingsCustomizer;
@@ -117,6 +118,11 @@ public class IdempotentConfiguration {
     @ConditionalOnMissingBean
     IdempotentTokenService idempotentTokenService(ConfigurableBeanFactory beans) {
         return new Tokens(beans);
+    }
+
+    @Bean
+    IdempotentOperator nebisOperator(ProtectedMethods methods, BeanFactory beans) {
+        return new OperatorBean(methods, beans);
     }
 
     @Bean

@@ -51,6 +51,13 @@ final class StoredValues {
             StartupChecks.checkStorable(method, owner.targetClass(), controller && !storesResponses);
         }
         codec = new ValueCodec(method, owner.targetClass(), json, oldFormat, maxResponseBytes);
+        if (storesValues && !codec.isVoid()) {
+            operation.declareJsonValues();
+        }
+    }
+
+    boolean storesValues() {
+        return storesValues;
     }
 
     /** Returns whether an HTTP request's response is stored in place of the method's value. */

@@ -179,7 +179,7 @@ final class RabbitRedelivery extends ContainerSetup implements BeanPostProcessor
                 new RabbitDeadLetters(containersOf(delivery).findFirst().orElseThrow(), queue)
                         .park(message, List.of(new Header("nebis-reason", "delivery-limit")));
                 LOG.warn("A message without an outcome is parked in '" + RabbitDeadLetters.nameFor(queue) + "' before "
-                        + "the broker drops it. Settle its record with `nebis records`, and then move it back.");
+                        + "the broker drops it. Settle its record on the dashboard, and then move it back.");
             }
             return true;
         } catch (InterruptedException e) {

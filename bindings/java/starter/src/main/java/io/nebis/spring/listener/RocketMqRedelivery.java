@@ -169,7 +169,7 @@ final class RocketMqRedelivery extends ContainerSetup implements BeanPostProcess
                 warned = true;
                 LOG.warn("The message at offset " + message.getQueueOffset() + " of " + message.getTopic()
                         + " has an unknown outcome. It occupies a consumer thread until you settle its "
-                        + "record with `nebis records`.");
+                        + "record on the dashboard.");
             }
             if (!pause.test(millis)) {
                 return false;

@@ -105,7 +105,7 @@ public record StepReplay(IdempotentMethod method, ValueCodec values, ExceptionCo
         call.report(StepReport.UNREADABLE);
         String message = "The step '" + method.name() + "' cannot be replayed: " + reason
                 + (cause == null ? "" : " (" + cause.getClass().getSimpleName() + ")")
-                + ". Correct its result with `nebis records settle`.";
+                + ". Correct its result on the dashboard, or with `nebis records settle`.";
         LOG.error(message);
         return new IdempotentException("stopped", message, 0, null, null);
     }

@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+// The C functions for the dashboard and the admin API.
+#include "nebis/operators.h"
+
+#include "dashboard/site/embedded.hpp"
+#include "errors.hpp"
+#include "handles.hpp"
+#include "inputs.hpp"
+#include "outputs.hpp"
+#include "runtime/context/operation_state.hpp"
+
+namespace nebis::c {
+
+struct OperatorTools {
+    explicit OperatorTools(const Engine& engine) : admin(engine), api(admin) {}
+
+    const Admin admin;
+    const dashboard::ProgramApi api;
+    std::shared_ptr<const dashboard::EmbeddedSite> site;  ///< guarded by the handle's mutex
+};
+
+namespace {
+
+struct DashboardResponse : nebis_response {
+    Response response;
+    ResponseView view;
+};
+
+OperatorTools& tools_of(nebis_engine& handle) {
+    const std::lock_guard lock(handle.mutex);
+    if (!handle.operator_tools) handle.operator_tools = std::make_shared<OperatorTools>(handle.open->engine);
+    return *handle.operator_tools;
+}
+
+std::shared_ptr<const dashboard::EmbeddedSite> site_of(nebis_engine& handle) {
+    const std::lock_guard lock(handle.mutex);
+    return handle.operator_tools ? handle.operator_tools->site : nullptr;
+}
+
+nebis_status fail_with(const dashboard::Problem& problem) {
+    const nebis_status status = problem.code == "stale" ? NEBIS_STALE
+                                : problem.status < 500  ? NEBIS_INVALID
+                                : problem.status == 503 ? NEBIS_UNAVAILABLE
+                                                        : NEBIS_INTERNAL;
+    return fail(status, problem.detail + (problem.hint.empty() ? "" : " (" + problem.hint + ")"), problem.code);
+}
+
+}  // namespace
+}  // namespace nebis::c
+
+nebis_status nebis_open_dashboard(nebis_engine* engine, int on_loopback, char** base_path) {
+    using namespace nebis;
+    if (!engine || !base_path) return c::misuse("nebis_open_dashboard: an argument is null");
+    return c::guarded([&] {
+        c::OperatorTools& tools = c::tools_of(*engine);
+        auto site =
+            std::make_shared<const dashboard::EmbeddedSite>(tools.admin, engine->open->configuration, on_loopback != 0);
+        const nebis_status given = c::give(site->base_path(), base_path);
+        const std::lock_guard lock(engine->mutex);
+        tools.site.swap(site);
+        return given;
+    });
+}
+
+nebis_status nebis_serve_dashboard(nebis_engine* engine, const nebis_request* request, const char* peer,
+                                   const nebis_response** response) {
+    using namespace nebis;
+    if (!engine || !request || !peer || !response) return c::misuse("nebis_serve_dashboard: an argument is null");
+    *response = nullptr;
+    return c::guarded([&] {
+        nebis_request known{};
+        if (const nebis_status status = c::read_input("nebis_serve_dashboard", request, known)) return status;
+        const auto site = c::site_of(*engine);
+        if (!site) return c::misuse("nebis_serve_dashboard: call nebis_open_dashboard first");
+        Request received;
+        received.method = c::view(known.method);
+        received.path = c::view(known.path);
+        received.headers = c::headers_of(known.headers, known.header_count);
+        received.body = c::view(known.body);
+        auto made = std::make_unique<c::DashboardResponse>();
+        made->response = http::detail::to_response(site->respond(std::move(received), peer));
+        made->view.show(made->response);
+        static_cast<nebis_response&>(*made) = made->view.shown;
+        *response = made.release();
+        return NEBIS_OK;
+    });
+}
+
+void nebis_free_dashboard_response(const nebis_response* response) {
+    delete static_cast<const nebis::c::DashboardResponse*>(response);
+}
+
+nebis_status nebis_call_admin_api(nebis_engine* engine, const char* path, nebis_bytes json, const char* actor,
+                                  const nebis_result* result, char** answer) {
+    using namespace nebis;
+    if (!engine || !path || !actor || !answer) return c::misuse("nebis_call_admin_api: an argument is null");
+    return c::guarded([&] {
+        Resolution resolution;
+        if (nebis_result known{}; result != nullptr) {
+            if (const nebis_status status = c::read_input("nebis_call_admin_api", result, known)) return status;
+            resolution = c::resolution_of(known, engine->open->presentation);
+        }
+        try {
+            const dashboard::ProgramApi& api = c::tools_of(*engine).api;
+            return c::give(api.post(path, std::string(c::view(json)), actor, result ? &resolution : nullptr), answer);
+        } catch (const dashboard::Refusal& refusal) {
+            return c::fail_with(refusal.problem);
+        } catch (const IdempotentException& failure) {
+            return c::fail_with(dashboard::Problem::from(failure.error()));
+        }
+    });
+}
+
+nebis_status nebis_declare_json_values(nebis_operation* operation) {
+    if (!operation) return nebis::c::misuse("nebis_declare_json_values: the operation is null");
+    auto& state = *operation->operation.state();
+    if (!state.has_json_values.exchange(true)) state.note_is_outdated = true;
+    return NEBIS_OK;
+}

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+// The native methods of io.nebis.jni.Native for the dashboard and the admin API.
+
+#include "nebis/operators.h"
+
+#include "native.hpp"
+
+#include <memory>
+
+namespace nebis::jni {
+
+// NOLINTBEGIN(readability-identifier-naming): JNI prescribes these names
+extern "C" {
+
+JNIEXPORT jbyteArray Java_io_nebis_jni_Native_openDashboard(JNIEnv* env, jclass, jlong engine, jboolean on_loopback) {
+    return returned_text(
+        env, [&](char** text) { return nebis_open_dashboard(from_handle<nebis_engine>(engine), on_loopback, text); });
+}
+
+JNIEXPORT jbyteArray Java_io_nebis_jni_Native_serveDashboard(JNIEnv* env, jclass, jlong engine, jbyteArray packed) {
+    return guarded(env, [&]() -> jbyteArray {
+        Reader in(env, packed);
+        nebis_request request{};
+        request.size = sizeof request;
+        for (nebis_bytes* part : {&request.method, &request.path, &request.body}) *part = in.bytes();
+        const auto& headers = in.headers();
+        request.headers = headers.data();
+        request.header_count = headers.size();
+        const nebis_response* response = nullptr;
+        if (!check(env, nebis_serve_dashboard(from_handle<nebis_engine>(engine), &request, in.name(), &response)))
+            return nullptr;
+        const std::unique_ptr<const nebis_response, void (*)(const nebis_response*)> owned(
+            response, nebis_free_dashboard_response);
+        return Writer().response(*response).array(env);
+    });
+}
+
+JNIEXPORT jbyteArray Java_io_nebis_jni_Native_callAdminApi(JNIEnv* env, jclass, jlong engine, jbyteArray packed,
+                                                           jbyteArray packed_result) {
+    return returned_text(env, [&](char** text) {
+        Reader in(env, packed), result_in(env, packed_result);
+        const char* const path = in.name();
+        const nebis_bytes json = in.bytes();
+        const nebis_result result = packed_result != nullptr ? read_result(result_in) : nebis_result{};
+        return nebis_call_admin_api(from_handle<nebis_engine>(engine), path, json, in.name(),
+                                    packed_result != nullptr ? &result : nullptr, text);
+    });
+}
+
+JNIEXPORT void Java_io_nebis_jni_Native_declareJsonValues(JNIEnv* env, jclass, jlong operation) {
+    guarded(env, [&] { check(env, nebis_declare_json_values(from_handle<nebis_operation>(operation))); });
+}
+
+}  // extern "C"
+// NOLINTEND(readability-identifier-naming)
+
+}  // namespace nebis::jni

@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.example.operator;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.awaitility.Awaitility.await;
+
+import io.nebis.spring.IdempotentException;
+import io.nebis.spring.IdempotentOperator;
+import io.nebis.spring.IdempotentOperator.Entry;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.sql.Connection;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.WebApplicationType;
+import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+
+/** What is particular to a Spring application. tests/admin/embedded_test.py has the API and the access rules. */
+@ExtendWith(OutputCaptureExtension.class)
+class DashboardTest {
+    private static final String DASHBOARD = Shop.NEBIS + "dashboard.";
+    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final HttpClient CLIENT = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+
+    private static SpringApplicationBuilder shop(String... properties) {
+        return Shop.builder(Shop.CREATE_TABLES, DASHBOARD + "embedded=true", DASHBOARD + "listen=127.0.0.1:0",
+                "logging.level.io.nebis=info", "server.address=127.0.0.1", "server.port=0").properties(properties);
+    }
+
+    private static String url(CapturedOutput log) {
+        return Pattern.compile("dashboard is listening on (\\S+)").matcher(log.getOut()).results()
+                .reduce((earlier, last) -> last).orElseThrow().group(1);
+    }
+
+    private static CompletableFuture<HttpResponse<String>> post(String url, String json) {
+        return CLIENT.sendAsync(HttpRequest.newBuilder(URI.create(url)).header("Content-Type", "application/json")
+                .POST(HttpRequest.BodyPublishers.ofString(json.replace('\'', '"'))).timeout(PATIENCE).build(),
+                HttpResponse.BodyHandlers.ofString());
+    }
+
+    private static String settle(CapturedOutput log, Entry entry, String members) {
+        return post(url(log) + "api/v1/records/" + entry.id() + "/settle",
+                "{'version': " + entry.version() + ", 'reason': 'seen', " + members + "}").join().body();
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"NONE", "REACTIVE"})
+    void aWrongBodyIsRefusedOrCanBeCorrected(WebApplicationType type, CapturedOutput log) {
+        try (ConfigurableApplicationContext context = shop().web(type).run()) {
+            Payouts payouts = context.getBean(Payouts.class);
+            catchThrowable(() -> payouts.payOut("p1", 200));
+            await().atMost(PATIENCE).untilAsserted(() -> assertThat(log.getOut())
+                    .contains("the dashboard has no login", "hint=\"settle it on the dashboard at " + url(log)));
+            Entry held = context.getBean(IdempotentOperator.class).held(null).entries().get(0);
+
+            assertThat(settle(log, held, "'outcome': 'happened', 'body': 'paid'")).contains("the body is not JSON");
+            assertThat(settle(log, held, "'outcome': 'happened', 'body': [1]")).contains("\"done\"");
+            assertThatThrownBy(() -> payouts.payOut("p1", 200)).isInstanceOfSatisfying(IdempotentException.class,
+                    failure -> assertThat(failure.getProblem()).isEqualTo("done-not-stored"));
+            String right = "'outcome': 'happened', 'body': {'number': 'T-1', 'cents': 200}";
+            assertThat(settle(log, held, right)).contains("\"stale\"");
+            assertThat(settle(log, held, "'corrects': 'success', " + right)).contains("\"done\"");
+            await().atMost(PATIENCE).ignoreExceptions()
+                    .until(() -> payouts.payOut("p1", 200).equals(new Bank.Transfer("T-1", 200)));
+            assertThat(context.getBean(Shop.SilentBank.class).booked).hasSize(1);
+        }
+        assertThat(post(url(log), "{}")).failsWithin(PATIENCE);
+    }
+
+    @Test
+    void onlyItsPropertyOpensThePort(CapturedOutput log) throws IOException {
+        try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            String listen = DASHBOARD + "listen=" + taken.getLocalPort();
+            try (ConfigurableApplicationContext context = Shop.builder(Shop.CREATE_TABLES, listen,
+                    DASHBOARD + "enabled=true", "logging.level.io.nebis=info").run()) {
+                catchThrowable(() -> context.getBean(Payouts.class).payOut("p1", 200));
+                await().atMost(PATIENCE).untilAsserted(() -> assertThat(log.getOut())
+                        .contains("settle it on the dashboard, which " + DASHBOARD + "embedded=true serves"));
+            }
+            assertThatThrownBy(() -> shop(listen).run()).rootCause()
+                    .hasMessageContainingAll("in use", "Choose another address in " + DASHBOARD + "listen");
+        }
+    }
+
+    @Test
+    void itsThreadsDoNotKeepABatchJobFromEnding(CapturedOutput log) {
+        List<Thread> before = List.copyOf(Thread.getAllStackTraces().keySet());
+        try (ConfigurableApplicationContext context = shop().run()) {
+            assertThat(context.isRunning()).isTrue();
+            assertThat(post(url(log) + "api/v1/records/list", "{}").join().statusCode()).isEqualTo(200);
+            assertThat(Thread.getAllStackTraces().keySet()).allMatch(one -> one.isDaemon() || before.contains(one));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"native", "application"})
+    void listsThatHangLeaveTheConnectionsToRequests(String connections, CapturedOutput log) throws Exception {
+        String server = "jdbc:postgresql://" + System.getenv("NEBIS_TEST_POSTGRES");
+        String database = server + "/hung_" + connections;
+        JdbcTemplate owner =
+                new JdbcTemplate(new DriverManagerDataSource(server + "/postgres", "admin", "admin-secret"));
+        owner.execute("CREATE DATABASE hung_" + connections + " OWNER app");
+        try (ConfigurableApplicationContext context = shop("spring.datasource.url=" + database,
+                "spring.datasource.username=app", "spring.datasource.password=app-secret",
+                "nebis.connections=" + connections).run();
+             Connection blocker = new DriverManagerDataSource(database, "app", "app-secret").getConnection()) {
+            blocker.setAutoCommit(false);
+            blocker.createStatement().execute("LOCK TABLE idempotent_audit");
+            HttpRequest audit = HttpRequest.newBuilder(URI.create(url(log) + "api/v1/audit")).build();
+            List<CompletableFuture<HttpResponse<String>>> lists = Stream.generate(
+                    () -> CLIENT.sendAsync(audit, HttpResponse.BodyHandlers.ofString())).limit(20).toList();
+
+            String waiting = "SELECT COUNT(*) FROM pg_stat_activity WHERE wait_event_type = 'Lock' AND datname = 'hung_"
+                    + connections + "'";
+            await().atMost(PATIENCE).pollInterval(Duration.ofMillis(10))
+                    .until(() -> owner.queryForObject(waiting, Integer.class) >= 2);
+            assertThat(owner.queryForObject(waiting, Integer.class)).isLessThanOrEqualTo(2);
+            // The cause of an unknown outcome is a note, which needs an admin session like the lists.
+            catchThrowable(() -> context.getBean(Payouts.class).payOut("p1", 200));
+            assertThat(context.getBean(Shop.SilentBank.class).booked).hasSize(1);
+            await().atMost(PATIENCE).until(() -> context.getBean(JdbcTemplate.class).queryForObject(
+                    "SELECT COUNT(*) FROM idempotent_note WHERE topic LIKE 'cause%'", Integer.class) > 0);
+            blocker.rollback();
+            assertThat(lists).map(list -> list.join().statusCode()).isSubsetOf(200, 503);
+        }
+    }
+}
