@@ -177,6 +177,7 @@ else
 endif
 
 test-long: deps  ## Run the long tests: torture, soak, broker chaos, mutations and builds of other projects
+	@tools/deps portable
 	$(call TEST_TIER,3,$(PRESET))
 
 sanitize: deps  ## Run the unit, race and kill tests under ThreadSanitizer, then AddressSanitizer and UBSan

@@ -92,7 +92,7 @@ Result<bool> replace_step_result(const runtime::RecordTarget& target, const Loca
     record.status = runtime::settled_status(resolution.kind);
     record.owner = base::new_owner_id();
     record.update_time = std::max(record.now, record.update_time + 1);
-    record.expire_time = std::max(record.expire_time, record.now + target.retention.count());
+    record.expire_time = std::max<StoreMillis>(record.expire_time, record.now + target.retention.count());
     const payload::Sealer& sealer = *target.engine.sealing;
     if (is_terminal(record.status)) {
         Result<Response> value = payload::without_credentials(resolution.response);

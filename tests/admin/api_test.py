@@ -56,6 +56,27 @@ class Settle(AdminTest):
         self.assertEqual((stale["code"], stale["record"]["status"], stale["last_action"]["reason"]),
                          ("stale", "success", winner))
 
+    def test_only_an_operators_response_can_be_corrected(self):
+        self.assert_result(self.api.act(self.record, "settle", outcome="happened", body="first"))
+        path = "records/" + self.record["id"]
+        for outcome in ("refused", "did-not-happen"):
+            self.assert_refused(self.api.act(self.record, "settle", outcome=outcome, corrects="success"), 400,
+                                "invalid", "same outcome")
+        self.assertTrue(self.api.read(path)["correctable"])
+        self.assert_result(self.api.act(self.record, "settle", outcome="happened", body="second", corrects="success"))
+        self.assert_refused(self.api.act(self.record, "settle", outcome="happened", corrects="success"), 409, "stale")
+        command = [NEBIS, "records", "settle", self.record["id"], "--happened", "--body", "third",
+                   "--reason", "typo", "-y"]
+        self.assertIn("--again", self.run_program(*command).stderr)
+        self.assertEqual(self.run_program(*command, "--again").returncode, 0)
+        self.assertEqual(self.pay("pay-1").body, b"third")
+
+        self.assert_result(self.api.act(self.api.read(path), "purge", status="success"))
+        self.assert_fresh(self.pay("pay-1"))
+        own = eventually(lambda: (record := self.api.read(path))["status"] == "success" and record, "the response")
+        self.assertFalse(own["correctable"])
+        self.assert_refused(self.api.act(own, "settle", outcome="happened", corrects="success"), 409, "stale")
+
     def test_dry_run_and_bad_input_change_nothing(self):
         self.assert_result(self.api.act(self.record, "settle", outcome=" Happened", status=201.0, dry_run=True))
         self.assert_result(self.api.act(self.record, "purge", status="unknown", dry_run=True))

@@ -93,7 +93,8 @@ class Embedded(AdminTest):
 
     def start_admin(self, dashboard=None, top=None, pay=None, more_routes=None, **gateway):
         url = f"{'postgres' if POSTGRES else 'mysql'}://app:app-secret@{ADDRESS}/{self.database}"
-        store = {"datasources": {"primary": {"url": url, "create_schema": True}}}
+        # The gateway would remember a response that another process has purged.
+        store = {"datasources": {"primary": {"url": url, "create_schema": True}}, "local_cache_millis": 0}
         super().start_admin(None, store | (top or {}), pay, more_routes, **gateway)
         self.assertTrue(self.start_application(dashboard or {}, top or {}), HOST.log())
         of_gateway = self.gateway.log

@@ -52,6 +52,19 @@ class Actions(PageTest):
         self.find("tr", "on the bank statement")
         self.assertRegex(self.text("tbody"), "(?s)did not happen.*no such payment.*Done.*happened.*statement.*Done")
 
+    def test_a_wrong_response_can_be_corrected(self):
+        self.start_admin()
+        record = self.unknown("pay-1")
+        self.assert_result(self.api.act(record, "settle", outcome="happened", body="piad"))
+        self.visit("records/" + record["id"])
+        self.click("button", "Correct")
+        self.find("dialog", "Replace the response")
+        self.assertEqual(self.count("dialog [name=outcome]"), 0)
+        self.paste("[name=body]", "paid")
+        self.confirm("a typing error")
+        self.find(".toast", "Settled as happened")
+        self.assertEqual(self.pay("pay-1").body, b"paid")
+
     def test_a_refusal_and_a_purge(self):
         self.start_admin()
         self.visit("records/" + self.unknown("pay-1")["id"])

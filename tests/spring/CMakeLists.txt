@@ -115,6 +115,19 @@ foreach(scene IN ITEMS orders hosts checkout slow slow-gateway chain rpc seata)
     set_tests_properties(spring.${scene} PROPERTIES FIXTURES_REQUIRED java RESOURCE_LOCK scene)
 endforeach()
 
+set(embedded "${Nebis_SOURCE_DIR}/tests/admin/embedded_test.py" $<TARGET_FILE:nebis>)
+nebis_script_test(spring.dashboard
+    COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run --strict postgres -- ${embedded} $<TARGET_FILE:nebis_jni>
+    LABELS integration TIMEOUT 900 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
+nebis_script_test(spring.portable_library COMMAND "${Nebis_SOURCE_DIR}/tools/portable" linux-x86_64 LABELS long TIMEOUT 3600 PROCESSORS 2)
+nebis_script_test(spring.dashboard_portable
+    COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run --strict mysql -- ${embedded}
+            "${Nebis_SOURCE_DIR}/build/portable/linux-x86_64/libnebis.so"
+    LABELS long TIMEOUT 900 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
+set_tests_properties(spring.portable_library PROPERTIES FIXTURES_SETUP portable)
+set_tests_properties(spring.dashboard PROPERTIES FIXTURES_REQUIRED java)
+set_tests_properties(spring.dashboard_portable PROPERTIES FIXTURES_REQUIRED "java;portable")
+
 foreach(release IN ITEMS 0.4.0 0.5.0 0.6.0 0.7.0)
     nebis_script_test(compat.${release}.spring COMMAND "${Nebis_SOURCE_DIR}/tests/compat/run" $<TARGET_FILE_DIR:nebis> ${release} spring
         NEEDS nebis_jni LABELS integration TIMEOUT 300)

@@ -224,11 +224,16 @@ class Installed(unittest.TestCase):
         tutorial = self.paste("docs/spring-tutorial")
         self.assertIn("Crash test passed", self.maven("package"))
 
-        steps = re.findall(r"(?m)^\$ (.*)\n((?:[^$`].*\n)*)", tutorial)
+        steps, after_settling = (re.findall(r"(?m)^\$ (.*)\n((?:[^$`].*\n)*)", part)
+                                 for part in tutorial.split("Open the dashboard"))
         retry = next(step for step in steps if step[1] == "balance 700\n")
-        wallet = [*JAVA, f"-Djava.io.tmpdir={self.folder}", "-jar", "target/wallet-1.jar", "--server.port=0"]
+        wallet = [*JAVA, f"-Djava.io.tmpdir={self.folder}", *re.search(r"(?m)^java (-jar .*)", tutorial)[1].split(),
+                  "--server.port=0", "--nebis.idempotent.dashboard.listen=0"]
         with self.started(wallet) as (_, url):
             self.follow(steps, url)
+            port = re.search(r"dashboard is listening on http://127.0.0.1:(\d+)/", (self.folder / "log").read_text())[1]
+            subprocess.run([sys.executable, "-B", ROOT / "tests/spring/tutorial_browser.py", port], check=True)
+            self.follow(after_settling, url)
 
         # With a pipe as the bank, the kill follows the transfer at once.
         bank = self.folder / "bank.txt"

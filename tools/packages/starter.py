@@ -1,12 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """Lays out the native libraries and licences of the Spring starter's jar."""
 import hashlib
+import json
 import os
 import shutil
 from pathlib import Path
 from xml.etree import ElementTree
 
-from .contents import cyclonedx, in_bundle, in_portable
+from .contents import Component, cyclonedx, in_bundle, in_portable
 
 JAVA = Path(__file__).resolve().parents[2] / "bindings/java"
 # Where io.nebis.jni.BundledLibrary looks.
@@ -31,18 +32,28 @@ def add_portable(folder: Path, classes: Path) -> None:
     shutil.copytree(folder / "licenses", classes / LICENCES)
 
 
+def dashboard_packages() -> set[Component]:
+    """Returns the npm packages in the page that each library embeds. esbuild only bundles them."""
+    locked = json.loads((JAVA.parents[1] / "dashboard/package-lock.json").read_text())["packages"]
+    return {Component("npm", name, locked[f"node_modules/{name}"]["version"])
+            for name in locked[""]["dependencies"] if name != "esbuild"}
+
+
 def list_licences(classes: Path) -> None:
     packages = in_bundle(classes / FULL)
     lines = ["Nebis is under the Apache License 2.0; see META-INF/LICENSE.", "",
              f"The full library comes with these Debian packages. Their licences are in {FULL}/LICENSES.txt.",
              "", *(f"  {name} {version}" for _, name, version in sorted(packages))]
+    page = dashboard_packages()
+    lines += ["", "The dashboard contains these npm packages, and serves their licences as licenses.txt.", "",
+              *(f"  {name} {version}" for _, name, version in sorted(page))]
     if texts := sorted((classes / LICENCES).glob("*")):
         lines += ["", f"The libraries in {PORTABLE}/ contain code under these licences:", "",
                   *(f"  {LICENCES}/{text.name}" for text in texts)]
     (classes / CONTENTS).parent.mkdir(parents=True, exist_ok=True)
     release = ElementTree.parse(JAVA / "pom.xml").findtext("{*}version", "")
     (classes / CONTENTS).write_text(
-        cyclonedx("nebis-spring-boot-starter", release, packages | in_portable(classes / LICENCES)))
+        cyclonedx("nebis-spring-boot-starter", release, packages | page | in_portable(classes / LICENCES)))
     (classes / "META-INF/THIRD-PARTY.txt").write_text("\n".join(lines) + "\n")
 
 

@@ -60,6 +60,7 @@ nav:
       - docs/guide/spring-transactions.md
       - docs/guide/spring-crash-test.md
       - docs/guide/spring-connections.md
+      - docs/guide/spring-operate.md
       - docs/guide/spring-listeners.md
       - docs/guide/spring-webflux.md
       - docs/guide/spring-cloud.md

@@ -34,7 +34,7 @@ Result<Record> with_resolution(const runtime::RecordTarget& target, Record store
     stored.status = runtime::settled_status(resolution.kind);
     stored.owner = base::new_owner_id();
     stored.update_time = std::max(stored.now, stored.update_time + 1);
-    stored.expire_time = std::max(stored.expire_time, stored.now + target.retention.count());
+    stored.expire_time = std::max<StoreMillis>(stored.expire_time, stored.now + target.retention.count());
     stored.response.reset();
     if (!is_terminal(stored.status)) return stored;
 
