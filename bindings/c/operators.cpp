@@ -9,6 +9,8 @@
 #include "outputs.hpp"
 #include "runtime/context/operation_state.hpp"
 
+#include <array>
+
 namespace nebis::c {
 
 struct OperatorTools {
@@ -111,9 +113,22 @@ nebis_status nebis_call_admin_api(nebis_engine* engine, const char* path, nebis_
     });
 }
 
-nebis_status nebis_declare_json_values(nebis_operation* operation) {
-    if (!operation) return nebis::c::misuse("nebis_declare_json_values: the operation is null");
-    auto& state = *operation->operation.state();
-    if (!state.has_json_values.exchange(true)) state.note_is_outdated = true;
-    return NEBIS_OK;
+nebis_status nebis_declare_values(nebis_operation* operation, nebis_value_form form, nebis_value_check check,
+                                  void* context) {
+    using namespace nebis;
+    if (!operation || (form != NEBIS_NO_VALUE && form != NEBIS_JSON_VALUE))
+        return c::misuse("nebis_declare_values: the operation is null, or the form is not known");
+    const auto objection = [check, context](const Response& response) {
+        c::ResponseView view;
+        view.show(response);
+        std::array<char, 1024> text{};
+        if (check != nullptr) check(context, &view.shown, text.data(), text.size() - 1);
+        return std::string(text.data());
+    };
+    return c::guarded([&] {
+        auto& state = *operation->operation.state();
+        state.values.declare(form == NEBIS_JSON_VALUE ? runtime::ValueForm::json : runtime::ValueForm::none, objection);
+        state.note_is_outdated = true;
+        return NEBIS_OK;
+    });
 }

@@ -2,6 +2,7 @@
 #include "admin/action_rules.hpp"
 
 #include "base/ascii.hpp"
+#include "base/json_writer.hpp"
 #include "payload/response_size.hpp"
 #include "payload/standing_entry.hpp"
 #include "runtime/engine/fleet_checks.hpp"
@@ -25,6 +26,14 @@ Result<std::string> first_table_id(const Fleet& fleet, const runtime::OperationN
     if (std::ranges::count(tables, name_of(own)) > 0) first = std::ranges::find(fleet.tables, tables.front(), name_of);
     const Table& table = first == fleet.tables.end() ? own : *first;
     return runtime::stored_table_id(*table.shard.admin, table.name.table);
+}
+
+bool is_json(std::string_view text) {
+    boost::json::parse_options options;
+    options.max_depth = 256;
+    boost::system::error_code error;
+    (void)boost::json::parse(text, error, {}, options);
+    return !error || error == boost::json::error::too_deep;
 }
 
 }  // namespace
@@ -81,19 +90,21 @@ Result<void> check_response(Admin::State& state, const runtime::OperationNote& o
     return {};
 }
 
-Result<void> check_json_value(const runtime::OperationNote& operation, const Resolution& resolution) {
-    const Response& response = resolution.response;
-    if (!operation.json_values || resolution.kind != Resolution::Kind::happened || response.body.empty()) return {};
-    // The program's own headers name another format.
-    if (std::ranges::any_of(response.headers, [](const Header& header) { return header.name.starts_with("Nebis-"); }))
-        return {};
-    boost::json::parse_options options;
-    options.max_depth = 1'000;
-    boost::system::error_code error;
-    (void)boost::json::parse(response.body, error, {}, options);
-    if (error == boost::json::error::too_deep || !error) return {};
-    return invalid("the body is not JSON, so a retry could not read it",
-                   R"(give the method's return value as JSON; a text needs double quotes, as in "paid")");
+Result<Resolution> fit_to_program(Admin::State& state, const runtime::OperationNote& operation, Resolution resolution) {
+    Response& response = resolution.response;
+    // The program's own headers show that it has encoded the value itself.
+    const auto is_own = [](const Header& header) { return header.name.starts_with("Nebis-"); };
+    if (resolution.kind != Resolution::Kind::happened || std::ranges::any_of(response.headers, is_own))
+        return resolution;
+    if (operation.values == runtime::ValueForm::none) response.tombstone = false;  // its response cannot be missing
+    if (response.tombstone) return resolution;
+    if (operation.values == runtime::ValueForm::json && !response.body.empty() && !is_json(response.body))
+        return invalid("the body is not JSON, so a retry could not read it",
+                       R"(give the method's return value as JSON; the body of a text includes its quotes: "paid")");
+    const auto here = state.core.registry().find_stored(operation.info.name);
+    if (const std::string objection = here ? here->values.objection(response) : ""; !objection.empty())
+        return invalid(base::valid_text(objection, 2'000));
+    return resolution;
 }
 
 Result<void> check_step_value(const RecordView& view, const Resolution& resolution) {

@@ -21,8 +21,8 @@ Result<void> add_lock_service(Admin::State& state, const Fleet& fleet, const run
 Result<void> check_response(Admin::State& state, const runtime::OperationNote& operation, const Table& table,
                             const Response& response);
 
-/// Checks that a program which reads its values as JSON gets JSON.
-Result<void> check_json_value(const runtime::OperationNote& operation, const Resolution& resolution);
+/// Returns the outcome as the operation's program can replay it. Only that program's own engine knows its types.
+Result<Resolution> fit_to_program(Admin::State& state, const runtime::OperationNote& operation, Resolution resolution);
 
 /// Checks that a step is settled as happened only with a value.
 Result<void> check_step_value(const RecordView& view, const Resolution& resolution);

@@ -231,27 +231,28 @@ Result<ActionResult> Admin::settle(const Action& action, const Resolution& resol
     if (!change) return change.error();
     if (resolution.kind == Resolution::Kind::did_not_happen && change->found.view.is_unfinished())
         return runtime::steps_would_run_again();
-    if (auto json = admin::check_json_value(change->operation, resolution); !json) return std::move(json).error();
     if (auto given = admin::check_step_value(change->found.view, resolution); !given) return std::move(given).error();
     if (resolution.kind != Resolution::Kind::did_not_happen)
         if (auto fits = admin::check_response(*state_, change->operation, change->found.table, resolution.response);
             !fits)
             return std::move(fits).error();
+    const auto outcome = admin::fit_to_program(*state_, change->operation, resolution);
+    if (!outcome) return outcome.error();
     const RecordStatus status = change->record().status;
     if (change->found.view.parent && is_final(status) && action.seen_status == status)
-        return admin::settle_step_again(*change, resolution);
+        return admin::settle_step_again(*change, *outcome);
     if (change->found.view.has_server_error() && action.seen_status == status)
-        return admin::replace_response(*change, resolution, admin::replaced_error_detail(change->found.view));
+        return admin::replace_response(*change, *outcome, admin::replaced_error_detail(change->found.view));
     if (action.seen_status == status) {
         const auto correctable = admin::has_settled_response(*state_, change->found.view);
         if (!correctable) return correctable.error();
         if (*correctable && runtime::settled_status(resolution.kind) != status)
             return admin::invalid("the record is settled, and only its response can be corrected",
                                   "give the same outcome; to let the request run again, purge the record");
-        if (*correctable) return admin::replace_response(*change, resolution, " with an operator's response");
+        if (*correctable) return admin::replace_response(*change, *outcome, " with an operator's response");
     }
     return change->decide(runtime::audit_action(resolution.kind), [&](const Record& record, admin::AuditTrail&) {
-        const auto settled = runtime::settle_record(change->target(), record, resolution, action.reason);
+        const auto settled = runtime::settle_record(change->target(), record, *outcome, action.reason);
         if (settled && *settled) change->index();
         return admin::kind_of(settled);
     });

@@ -175,7 +175,7 @@ Result<admin::Fleet> Admin::State::survey() {
         runtime::OperationNote& note = fleet.operations[operation->stored_name];
         note = runtime::OperationNote::of(settings, operation->settings, operation->warnings);
         if (operation->answers_questions()) note.info.has_resolver = true;
-        note.json_values = operation->has_json_values;
+        note.values = operation->values.form();
     }
     for (const auto& [name, note] : fleet.operations) add_tables(note);
 

@@ -3,8 +3,8 @@
 
 Usage: tools/servers run --strict SERVER -- embedded_test.py NEBIS LIBRARY [-k NAME]
 
-SERVER is postgres or mysql. A gateway on the same database makes the records. With the portable library, the application
-uses its own connections; otherwise the native driver.
+SERVER is postgres or mysql. A gateway on the same database makes the records. With the portable library, the
+application uses its own connections; otherwise the native driver.
 """
 import json
 import os

@@ -31,7 +31,10 @@
     <module name="MethodName"/>
     <module name="OuterTypeFilename"/>
     <module name="ParameterName"/>
-    <module name="TypeName"/>
+    <module name="TypeName">
+      <!-- Flyway prescribes the second form. -->
+      <property name="format" value="^([A-Z][a-zA-Z0-9]*|V[0-9]+__\w+)$"/>
+    </module>
 
     <module name="GenericWhitespace"/>
     <module name="LeftCurly"/>

@@ -4,10 +4,20 @@
 #include "nebis/operators.h"
 
 #include "native.hpp"
+#include "upcall.hpp"
 
+#include <cstdio>
 #include <memory>
 
 namespace nebis::jni {
+namespace {
+
+void check_value(void* context, const nebis_response* response, char* objection, std::size_t size) {
+    auto reply = static_cast<const Upcall*>(context)->call(0, Writer().response(*response));
+    std::snprintf(objection, size, "%s", reply ? reply->name() : "the application could not check the value");
+}
+
+}  // namespace
 
 // NOLINTBEGIN(readability-identifier-naming): JNI prescribes these names
 extern "C" {
@@ -47,8 +57,15 @@ JNIEXPORT jbyteArray Java_io_nebis_jni_Native_callAdminApi(JNIEnv* env, jclass, 
     });
 }
 
-JNIEXPORT void Java_io_nebis_jni_Native_declareJsonValues(JNIEnv* env, jclass, jlong operation) {
-    guarded(env, [&] { check(env, nebis_declare_json_values(from_handle<nebis_operation>(operation))); });
+JNIEXPORT jlong Java_io_nebis_jni_Native_declareValues(JNIEnv* env, jclass, jlong operation, jboolean has_value,
+                                                       jobject value_check) {
+    return guarded(env, [&]() -> jlong {
+        auto upcall = std::make_unique<Upcall>(env, value_check);
+        const nebis_value_form form = has_value == JNI_TRUE ? NEBIS_JSON_VALUE : NEBIS_NO_VALUE;
+        if (!check(env, nebis_declare_values(from_handle<nebis_operation>(operation), form, check_value, upcall.get())))
+            return 0;
+        return reinterpret_cast<jlong>(upcall.release());
+    });
 }
 
 }  // extern "C"

@@ -64,7 +64,7 @@ JNIEXPORT void Java_io_nebis_jni_Native_pauseAbandoned(JNIEnv* env, jclass, jlon
     guarded(env, [&] { check(env, nebis_pause_abandoned(from_handle<nebis_operation>(operation), paused)); });
 }
 
-JNIEXPORT void Java_io_nebis_jni_Native_freeAbandonedCallback(JNIEnv*, jclass, jlong callback) {
+JNIEXPORT void Java_io_nebis_jni_Native_freeCallback(JNIEnv*, jclass, jlong callback) {
     const std::unique_ptr<Upcall> owned(from_handle<Upcall>(callback));
 }
 

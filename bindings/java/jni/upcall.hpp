@@ -11,8 +11,8 @@ namespace nebis::jni {
 /// stays attached until it ends.
 JNIEnv* attached_env(JavaVM* vm) noexcept;
 
-/// Calls an io.nebis.jni.Host or NativeAbandonedCallback. Its method is looked up in advance, because engine threads
-/// have no class loader.
+/// Calls an io.nebis.jni.Host, NativeAbandonedCallback or NativeValueCheck. Its method is looked up in advance, because
+/// engine threads have no class loader.
 /// **Threads**: safe.
 class Upcall {
 public:

@@ -26,7 +26,7 @@ export const zhPhrases: [RegExp, string][] = [
 
   // Settling
   [/^the body is not JSON, .*/, "响应体不是 JSON，重试时无法读取"],
-  [/^give the method's return value as JSON.*/, '请以 JSON 填写方法的返回值；文本需要双引号，如 "paid"'],
+  [/^give the method's return value as JSON.*/, '请以 JSON 填写方法的返回值；文本要带上双引号，如 "paid"'],
 
   // Key rules
   [/^header (\S+), /, "请求头 $1, "],

@@ -152,9 +152,8 @@ Result<Resolution> Planner::resolve(const RecordView& view, Outcome outcome, con
         return std::move(fits).error();
     Resolution resolution{outcome == Outcome::happened ? Resolution::Kind::happened : Resolution::Kind::refused,
                           *std::move(response)};
-    if (auto json = admin::check_json_value(operation(view), resolution); !json) return std::move(json).error();
     if (auto given = admin::check_step_value(view, resolution); !given) return std::move(given).error();
-    return resolution;
+    return admin::fit_to_program(state_, operation(view), std::move(resolution));
 }
 
 Result<void> Planner::consider(Row row, const RecordView& view, Outcome outcome, const CsvRow* cells) {

@@ -14,6 +14,7 @@
 #include "runtime/backend/gate_client.hpp"
 #include "runtime/context/abandoned_runner.hpp"
 #include "runtime/context/arrival.hpp"
+#include "runtime/context/declared_values.hpp"
 #include "runtime/context/shard_map.hpp"
 #include "telemetry/log_limit.hpp"
 #include "telemetry/metrics.hpp"
@@ -67,8 +68,8 @@ public:
     bool answers_questions() const noexcept { return rules.resolver || abandoned.is_open(); }
 
     mutable AbandonedRunner abandoned;
+    DeclaredValues values;
     std::atomic<bool> note_is_outdated{false};  ///< something was added after the operation was announced
-    std::atomic<bool> has_json_values{false};   ///< see `OperationNote::json_values`
     std::atomic<bool> warned_of_arguments{false}, warned_of_failure_type{false};  ///< for a step
     std::atomic<fakes::StepFault> next_fault{};
     std::atomic<bool> has_partial_undo{false}, has_run_steps{false};  ///< for a request with steps

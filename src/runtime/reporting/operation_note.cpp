@@ -87,7 +87,7 @@ Note OperationNote::write() const {
         .number("local_cache", local_cache.count())
         .number("max_response_bytes", max_response_bytes)
         .flag("sealed", sealed);
-    if (json_values) json.flag("json_values", true);
+    if (values != ValueForm::any) json.text("values", values == ValueForm::json ? "json" : "none");
     if (unknown_retention) json.number("unknown_retention", unknown_retention->count());
     if (!info.steps.empty()) json.array("steps", info.steps, base::json_string);
     return {std::string(operation_topic), info.name, json.str(), info.retention.count() + 90 * day_millis};
@@ -112,7 +112,8 @@ OperationNote OperationNote::read(const Note& note) {
     read.lock = note_json::text(json, "lock");
     read.local_cache = millis("local_cache");
     read.max_response_bytes = note_json::count(json, "max_response_bytes");
-    read.json_values = note_json::flag(json, "json_values");
+    const std::string form = note_json::text(json, "values");
+    read.values = form == "json" ? ValueForm::json : form == "none" ? ValueForm::none : ValueForm::any;
     read.sealed = note_json::flag(json, "sealed");
     return read;
 }

@@ -3,6 +3,7 @@
 
 #include "config/settings.hpp"
 #include "nebis/admin.hpp"
+#include "runtime/context/declared_values.hpp"
 
 #include <string>
 #include <vector>
@@ -25,7 +26,7 @@ struct OperationNote {
     std::chrono::milliseconds local_cache{};
     std::size_t max_response_bytes = 0;
     bool sealed = false;
-    bool json_values = false;  ///< the program reads the body of a success as JSON
+    ValueForm values = ValueForm::any;
     std::optional<std::chrono::milliseconds> unknown_retention = {};
 };
 

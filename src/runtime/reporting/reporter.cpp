@@ -76,7 +76,7 @@ Result<void> Reporter::write_notes(const Operations& operations, bool summaries,
         if (announced_[*operation->name].lock() == operation || notes.size() == max_notes) continue;
         OperationNote note = OperationNote::of(context_->settings, operation->settings, operation->warnings);
         note.info.has_resolver = operation->answers_questions();
-        note.json_values = operation->has_json_values;
+        note.values = operation->values.form();
         notes.push_back(note.write());
         announcing.push_back(operation);
     }

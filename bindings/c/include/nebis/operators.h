@@ -27,9 +27,23 @@ void nebis_free_dashboard_response(const nebis_response* response);
 nebis_status nebis_call_admin_api(nebis_engine* engine, const char* path, nebis_bytes json, const char* actor,
                                   const nebis_result* result, char** answer);
 
-/// Declares that your program reads this operation's stored successes as JSON. Every operator tool then refuses any
-/// other body, unless it comes with a header whose name begins with "Nebis-".
-nebis_status nebis_declare_json_values(nebis_operation* operation);
+// NOLINTBEGIN(modernize-*): this header is C
+
+typedef enum nebis_value_form {
+    NEBIS_NO_VALUE = 1,   ///< a success needs no body, so an operator need not give one
+    NEBIS_JSON_VALUE = 2  ///< every operator tool refuses a success whose body is not JSON
+} nebis_value_form;
+
+/// If your program could not replay `response` as a success, writes why into `objection`, with a final zero, in at most
+/// `size` bytes. It runs on any thread, and is not called after `nebis_close` has returned.
+typedef void (*nebis_value_check)(void* context, const nebis_response* response, char* objection, size_t size);
+
+// NOLINTEND(modernize-*)
+
+/// Declares what an operator may give as this operation's success. `check` may be null; it is asked only by this
+/// engine's own dashboard and admin API. A response with a header that begins with "Nebis-" is not checked.
+nebis_status nebis_declare_values(nebis_operation* operation, nebis_value_form form, nebis_value_check check,
+                                  void* context);
 
 #ifdef __cplusplus
 }

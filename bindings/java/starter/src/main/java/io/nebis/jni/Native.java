@@ -37,7 +37,7 @@ final class Native {
 
     static native byte[] callAdminApi(long engine, byte[] call, byte[] result);
 
-    static native void declareJsonValues(long operation);
+    static native long declareValues(long operation, boolean hasValue, NativeValueCheck check);
 
     static native byte[] storeLocation(long engine, byte[] dataSource);
 
@@ -171,10 +171,10 @@ final class Native {
 
     static native void simulateCrash(long call);
 
-    /** Returns a handle for {@link #freeAbandonedCallback}. */
+    /** Returns a handle for {@link #freeCallback}. */
     static native long onAbandoned(long operation, NativeAbandonedCallback callback);
 
     static native void pauseAbandoned(long operation, boolean paused);
 
-    static native void freeAbandonedCallback(long callback);
+    static native void freeCallback(long callback);
 }

@@ -23,7 +23,7 @@ public final class NativeEngine implements AutoCloseable {
     private final List<Host> hosts;
     private final AtomicInteger users = new AtomicInteger();
     private final Map<NativeResolver, Long> resolvers = new ConcurrentHashMap<>();
-    private final List<Long> abandonedCallbacks = new CopyOnWriteArrayList<>();
+    private final List<Long> callbacks = new CopyOnWriteArrayList<>();
     /** Guards the creation of {@code queue}. */
     private final Object queueLock = new Object();
     private volatile ReadyQueue queue;
@@ -186,14 +186,18 @@ public final class NativeEngine implements AutoCloseable {
         Native.close(handle);
         hosts.forEach(Host::close);
         resolvers.values().forEach(Native::freeResolver);
-        abandonedCallbacks.forEach(Native::freeAbandonedCallback);
+        callbacks.forEach(Native::freeCallback);
         if (queue != null) {
             queue.close();
         }
     }
 
     void onAbandoned(long operation, NativeAbandonedCallback callback) {
-        useBlocking(unused -> abandonedCallbacks.add(Native.onAbandoned(operation, callback)));
+        useBlocking(unused -> callbacks.add(Native.onAbandoned(operation, callback)));
+    }
+
+    void declareValues(long operation, boolean hasValue, NativeValueCheck check) {
+        use(unused -> callbacks.add(Native.declareValues(operation, hasValue, check)));
     }
 
     /** Call it inside {@link #use}. */

@@ -115,12 +115,9 @@ public final class NativeOperation {
         return Blocking.claim(() -> engine.use(unused -> Native.noteRequest(handle, packed)));
     }
 
-    /** Makes the operators' tools refuse a success whose body is not JSON. */
-    public void declareJsonValues() {
-        engine.use(unused -> {
-            Native.declareJsonValues(handle);
-            return null;
-        });
+    /** Tells the operators' tools whether a success has a value, which is then JSON. */
+    public void declareValues(boolean hasValue, NativeValueCheck check) {
+        engine.declareValues(handle, hasValue, check);
     }
 
     /** Deletes all records of the operation. */

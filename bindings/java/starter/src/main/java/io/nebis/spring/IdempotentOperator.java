@@ -44,7 +44,7 @@ public interface IdempotentOperator {
      * A request or a step as it was read.
      *
      * @param id as on the dashboard, and as {@code key_hash} in the log
-     * @param key the idempotency key, or null if only its digest is stored; never log it
+     * @param key the idempotency key, or null if only its digest is stored. Other callers may use the same one.
      * @param fields the business fields
      * @param cause why the outcome is or was unknown, or null
      */
@@ -84,7 +84,7 @@ public interface IdempotentOperator {
     enum Result {
         /** The request is settled. */
         DONE,
-        /** The request has changed since it was read, or cannot be settled now. Nothing was changed. */
+        /** The request has changed since it was read, or is not held. It stays as it is. */
         STALE,
         /** The resolver does not know the outcome. */
         UNDECIDED,

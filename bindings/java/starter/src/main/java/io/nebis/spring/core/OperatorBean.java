@@ -5,6 +5,7 @@ import io.nebis.jni.NativeAdmin;
 import io.nebis.jni.NativeEngine;
 import io.nebis.jni.NativeException;
 import io.nebis.jni.Status;
+import io.nebis.spring.IdempotentException;
 import io.nebis.spring.IdempotentOperator;
 import io.nebis.spring.IdempotentOutcomeResolver.Finding;
 import io.nebis.spring.boot.EngineJson;
@@ -113,7 +114,7 @@ record OperatorBean(ProtectedMethods methods, BeanFactory beans) implements Idem
 
     private static RuntimeException translated(NativeException failure) {
         return failure.status() == Status.INVALID ? new IllegalArgumentException(failure.getMessage(), failure)
-                : Problems.unavailable(failure);
+                : new IdempotentException("unavailable", failure.getMessage(), 0, null, failure);
     }
 
     private ProtectedMethod methodOf(String bizType) {

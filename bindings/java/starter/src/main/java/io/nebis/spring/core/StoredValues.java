@@ -8,6 +8,7 @@ import io.nebis.spring.checks.StartupChecks;
 import io.nebis.spring.json.ValueJson;
 import io.nebis.spring.method.MethodKind;
 import io.nebis.spring.method.ReturnTypes;
+import io.nebis.spring.method.SettledValueCheck;
 import io.nebis.spring.method.ValueCodec;
 import io.nebis.spring.web.HttpValues;
 import java.io.IOException;
@@ -51,8 +52,8 @@ final class StoredValues {
             StartupChecks.checkStorable(method, owner.targetClass(), controller && !storesResponses);
         }
         codec = new ValueCodec(method, owner.targetClass(), json, oldFormat, maxResponseBytes);
-        if (storesValues && !codec.isVoid()) {
-            operation.declareJsonValues();
+        if (storesValues) {
+            operation.declareValues(!codec.isVoid(), new SettledValueCheck(codec));
         }
     }
 

@@ -7,6 +7,8 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
+import java.util.stream.IntStream;
 
 /** Compares JSON documents. */
 public final class JsonComparison {
@@ -16,6 +18,41 @@ public final class JsonComparison {
     public static boolean equalInAnyOrder(byte[] first, byte[] second) throws IOException {
         return Arrays.equals(first, second)
                 || sorted(FieldJson.JSON.readTree(first)).equals(sorted(FieldJson.JSON.readTree(second)));
+    }
+
+    /**
+     * Returns the JSON pointer of a member that is missing in a rewritten document, or of a number that has changed; or
+     * null. A mapper may leave out empty values, reformat texts and reorder a set, so none of these counts.
+     */
+    public static String lostPart(byte[] given, byte[] rewritten) throws IOException {
+        return lostPart(FieldJson.JSON.readTree(given), FieldJson.JSON.readTree(rewritten), "");
+    }
+
+    private static String lostPart(JsonNode given, JsonNode kept, String pointer) {
+        if (kept.isMissingNode() || kept.isNull()) {
+            boolean isEmpty =
+                    given.isContainerNode() ? given.isEmpty() : given.asText().matches("|null|false|0(\\.0*)?");
+            return isEmpty ? null : pointer;
+        }
+        if (kept.isNumber() && (given.isNull() && pointer.isEmpty()
+                || given.isNumber() && Double.compare(given.doubleValue(), kept.doubleValue()) != 0)) {
+            return pointer;
+        }
+        if (given.isArray() && kept.isArray()) {
+            for (int i = 0; i < given.size(); i++) {
+                String lost = lostPart(given.get(i), kept.path(i), pointer + "/" + i);
+                if (lost != null && !isKeptAnywhere(given.get(i), kept)) {
+                    return lost;
+                }
+            }
+        }
+        return !kept.isObject() ? null : given.properties().stream()
+                .map(member -> lostPart(member.getValue(), kept.path(member.getKey()), pointer + "/" + member.getKey()))
+                .filter(Objects::nonNull).findFirst().orElse(null);
+    }
+
+    private static boolean isKeptAnywhere(JsonNode element, JsonNode array) {
+        return IntStream.range(0, array.size()).anyMatch(i -> lostPart(element, array.get(i), "/") == null);
     }
 
     private static String sorted(JsonNode node) {

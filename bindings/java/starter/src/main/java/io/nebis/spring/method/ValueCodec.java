@@ -42,6 +42,7 @@ public final class ValueCodec {
     private final Class<?> valueClass;
     private final boolean declaresEntity;
     private final Class<?> bodyClass;
+    private final String bodyTypeName;
     private final ValueJson.Codec json;
     private final ClassLoader loader;
     private final FieldJson.Codec fields;
@@ -67,6 +68,7 @@ public final class ValueCodec {
         declaresEntity = HttpValues.isEntity(valueClass);
         Type body = declaresEntity ? content(value) : value;
         bodyClass = raw(body);
+        bodyTypeName = body.getTypeName();
         json = valueJson.codec(isVoid() ? Object.class : body, targetClass);
         loader = targetClass.getClassLoader();
         exceptions = new ExceptionCodec(valueJson, loader);
@@ -169,6 +171,18 @@ public final class ValueCodec {
                 : sent.body().length == 0 ? null : json.read(sent.body(), null);
         return declaresEntity ? HttpValues.join(sent.status(), List.of(), body)
                 : body == null ? ReturnTypes.empty(valueClass) : body;
+    }
+
+    String bodyTypeName() {
+        return bodyTypeName;
+    }
+
+    /** Returns the JSON pointer of a part that reading this JSON as the method's value loses or changes, or null. */
+    String lostPart(byte[] given) throws IOException {
+        if (given.length == 0 || FieldJson.wrote(given)) {
+            return null;
+        }
+        return JsonComparison.lostPart(given, json.write(json.read(given, null)));
     }
 
     private byte[] encodeBody(Object body, List<Header> headers) throws IOException {

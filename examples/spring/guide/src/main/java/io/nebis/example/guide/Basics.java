@@ -46,7 +46,9 @@ class Basics {
     // [resolver]
     @Bean
     IdempotentOutcomeResolver askBank(BankClient bank) {
-        return question -> bank.findCharge(question.key()).map(Finding::happened).orElse(Finding.unknown());
+        // Another user may have sent the same key.
+        return question -> bank.findCharge(question.tenant(), question.principal(), question.key())
+                .map(Finding::happened).orElse(Finding.unknown());
     }
     // [/resolver]
 }

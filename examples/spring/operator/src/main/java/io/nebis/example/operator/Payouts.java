@@ -14,9 +14,12 @@ public class Payouts {
         this.bank = bank;
     }
 
-    /** Sends one transfer for each reference. */
-    @Idempotent(bizType = "payOut", effects = Effects.EXTERNAL, keyExpression = "#reference", scope = "public")
+    /** Sends one transfer for each reference, which no two payouts share. */
+    // [method]
+    @Idempotent(bizType = "payOut", effects = Effects.EXTERNAL, keyExpression = "#reference", scope = "public",
+            businessFields = "reference=#reference")
     public Bank.Transfer payOut(String reference, int cents) {
         return bank.send(reference, cents);
     }
+    // [/method]
 }

@@ -21,8 +21,8 @@ class Reconciliation {
             for (IdempotentOperator.Entry held : page.entries()) {
                 if (held.bizType().equals("payOut")) {
                     // A transfer that is not booked yet may still be, so it stays held.
-                    bank.find(held.key()).ifPresent(transfer -> operator.settle(held, Finding.happened(transfer),
-                            "reconciliation", "booked as " + transfer.number()));
+                    bank.find(held.fields().get("reference")).ifPresent(transfer -> operator.settle(held,
+                            Finding.happened(transfer), "reconciliation", "booked as " + transfer.number()));
                 }
             }
             cursor = page.next();

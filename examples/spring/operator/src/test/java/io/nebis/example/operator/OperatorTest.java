@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import io.nebis.spring.Idempotent;
 import io.nebis.spring.Idempotent.Effects;
 import io.nebis.spring.IdempotentCallerResolver;
+import io.nebis.spring.IdempotentException;
 import io.nebis.spring.IdempotentOperator;
 import io.nebis.spring.IdempotentOperator.Entry;
 import io.nebis.spring.IdempotentOperator.Page;
@@ -210,6 +211,15 @@ class OperatorTest {
         assertThat(payouts.payOut("p149", 200).number()).isEqualTo("T-p149");
         assertThat(booked()).hasSize(150);
         assertThat(ofOther.held(null).entries()).map(Entry::id).containsExactly(other.id());
+    }
+
+    @Test
+    void aStoreErrorNamesItsCause() {
+        start();
+        Entry held = lose("p1");
+        context.getBean(JdbcTemplate.class).execute("DROP TABLE idempotent_audit");
+        assertThatThrownBy(() -> operator.settle(held, Finding.didNotHappen(), "ada", "asked"))
+                .isInstanceOf(IdempotentException.class).hasMessageContaining("audit log");
     }
 
     @Test
