@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "net/message.hpp"
+#include "reason_phrase.hpp"
 
 #include <boost/beast/http/status.hpp>
 

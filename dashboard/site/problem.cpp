@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "dashboard/site/problem.hpp"
 
-#include "net/message.hpp"
+#include "reason_phrase.hpp"
 
 namespace nebis::dashboard {
 

@@ -7,4 +7,5 @@ nebis_test(c_api_test SOURCES async_test.cpp calls_test.cpp consumers_test.cpp c
 nebis_script_test(c_api.exports
     COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/exports" $<TARGET_FILE:nebis_c> "${Nebis_SOURCE_DIR}/bindings/c/include/nebis/nebis.h"
             "${Nebis_SOURCE_DIR}/bindings/c/include/nebis/host.h"
+            "${Nebis_SOURCE_DIR}/bindings/c/include/nebis/operators.h"
     LABELS golden)

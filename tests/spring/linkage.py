@@ -104,7 +104,7 @@ def missing_references(own_jars: list[Path], boot_version: str, folder: Path) ->
 
         own = [load(name) for name in homes if name.startswith("io/nebis/")]
         missing = [name for one in own for name in one.used_classes
-                   if name not in homes and not name.startswith(("java/", "javax/", "["))]
+                   if name not in homes and not name.startswith(("java/", "javax/", "com/sun/net/httpserver/", "["))]
         missing += [f"{owner}.{name}" for one in own for owner, name, descriptor in one.used_members
                     if owner in homes and not has(owner, name, descriptor)]
         return {name.rpartition("/")[2] for name in missing}

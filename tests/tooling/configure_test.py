@@ -91,7 +91,7 @@ class Configure(unittest.TestCase):
         self.configure("install")
         whole = self.commands()
         self.assertEqual(starter.items() - whole.items(), set())
-        self.assertLessEqual({"src/admin/bulk/plan.cpp", "adapters/http/server.cpp"}, whole.keys() - starter.keys())
+        self.assertLessEqual({"src/admin/key_explainer.cpp", "adapters/http/server.cpp"}, whole.keys() - starter.keys())
 
     def test_only_the_request_path_is_fully_optimized(self):
         self.configure("install")

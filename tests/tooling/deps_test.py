@@ -88,9 +88,9 @@ class Deps(unittest.TestCase):
         environment = {"PATH": os.environ["PATH"]}
         for target, group in (("run", "run"), ("install", "install"), ("test", "test"), ("bench-gateway", "bench"),
                               ("package", "package"), ("lint", "lint"), ("test-all", "test-all"),
-                              ("test-rest", "test-all"), ("test-long", "test-all")):
+                              ("test-rest", "test-all"), ("test-long", "test-all portable")):
             commands = subprocess.check_output(["make", "-n", target], cwd=SOURCE, text=True, env=environment)
-            self.assertEqual(re.findall(r"^tools/deps.*", commands, re.M), [f"tools/deps {group}"])
+            self.assertEqual(re.findall(r"^tools/deps.*", commands, re.M), [f"tools/deps {one}" for one in group.split()])
 
     def test_the_bench_group_adds_the_proxies(self):
         self.machine()
@@ -183,7 +183,7 @@ class Deps(unittest.TestCase):
         (self.root / "bin" / name).chmod(0o755)
 
     def test_a_target_gets_only_what_it_uses(self):
-        for group, unused in (("run", "pq|mariadb|redis|zookeeper|gtest"), ("spring", "node|npm|gtest|kafka|cli11")):
+        for group, unused in (("run", "pq|mariadb|redis|zookeeper|gtest"), ("spring", "npm|gtest|kafka|cli11")):
             self.machine()
             self.deps(group)
             self.assertEqual([name for name in self.installed() if re.search(unused, name)], [])

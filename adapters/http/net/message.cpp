@@ -6,6 +6,7 @@
 #include "identify/senders/sender.hpp"
 #include "nebis/http.hpp"
 #include "problems.hpp"
+#include "reason_phrase.hpp"
 
 #include <algorithm>
 #include <array>

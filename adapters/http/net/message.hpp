@@ -73,9 +73,6 @@ std::variant<HeadFacts, Fault> check_head(const Head& head);
 /// `memory` is a buffer to reuse.
 std::string response_head(const Response& response, bool keep_alive, unsigned version, std::string memory = {});
 
-/// The reason phrase of a status; empty if it has none. Defined in connection.cpp, which already compiles Beast.
-std::string_view reason_phrase(int status) noexcept;
-
 /// Whether a response of that status to that method has a body on the wire.
 bool has_body(int status, std::string_view method) noexcept;
 

@@ -193,7 +193,8 @@ class StepRulesTest {
         failOnce("charge", new IllegalStateException("timed out"));
         assertResponse(409, "problem:outcome-unknown");
         assertResponse(409, "problem:outcome-unknown");
-        settleCharge("--happened --body ch_81");
+        assertThatThrownBy(() -> settleCharge("--happened --body ch_81")).hasMessageContaining("is not JSON");
+        settleCharge("--happened --body [81]");
         assertResponse(409, "problem:stopped");
         settleCharge("--happened --body \"ch_81\"");
         assertResponse(200, "ch_81");
