@@ -78,11 +78,13 @@ void Session::write(std::span<const FinishRequest> finishes, std::span<Result<Fi
 void Session::write_or_split(const Batch& batch, Deadline deadline, bool quickly) {
     const std::size_t size = batch.finishes.size() + batch.begins.size();
     std::vector<std::size_t> open;
+    bool peeks = false;
     const auto work = [&](Transaction& transaction) {
         const bool only_claims = quickly && batch.finishes.empty();
+        peeks = only_claims && transaction.dialect().reads_without_settings;
         if (only_claims && transaction.joins())
             open = quick_claim(transaction, batch.begins, batch.begun);
-        else if (only_claims && transaction.dialect().reads_without_settings)
+        else if (peeks)
             open = mysql_claim(transaction, batch.begins, batch.begun);
         else
             write_batch(transaction, batch);
@@ -93,6 +95,9 @@ void Session::write_or_split(const Batch& batch, Deadline deadline, bool quickly
     const Result<void> written = size == 1 ? repeat_lost_races(attempt) : attempt();
     if (written) return begin_rest(batch, open, deadline);
     const Error& error = written.error();
+    if (const auto dialect = database_->dialect();
+        peeks && dialect && !dialect->reads_without_settings && error.kind() != ErrorKind::maybe_applied)
+        return write_or_split(batch, deadline, false);  // a proxy has refused the read
     driver::fill(batch.finished, error);
     driver::fill(batch.begun, error);
     if (!perhaps_one_row(error)) return;

@@ -133,6 +133,13 @@ Rows Transaction::peek(std::string sql) {
     check_sizes(encoded);
     Replies result = run(encoded, false, deadline_);
     state_ = State::peeked;
+    // ProxySQL would send this read to a replica, but ties a session that has set a variable to its present server.
+    constexpr int proxy_cannot_route = 9006;
+    if (result.failure && result.failure->vendor_code == proxy_cannot_route) {
+        Dialect behind_proxy = dialect_;
+        behind_proxy.reads_without_settings = false;
+        database_.set_dialect(behind_proxy);
+    }
     if (result.failure) fail_with(*result.failure, false);
     return std::move(result.replies.at(0).rows);
 }

@@ -150,6 +150,20 @@ TEST_P(PlainMySql, a_reader_of_aurora_is_not_a_primary) {
     EXPECT_EQ(code_of(session_->now(limit())), "mysql-readonly");
 }
 
+TEST_P(PlainMySql, a_proxy_that_refuses_reads_outside_a_transaction_fails_no_claim) {
+    acquire("first");
+    int refused = 0;
+    pool_->rewrite = [&](std::string sql) -> std::string {
+        if (!contains(sql, "AS one_row")) return sql;
+        ++refused;
+        return "SIGNAL SQLSTATE 'Y0000' SET MYSQL_ERRNO = 9006";
+    };
+    for (const char* key : {"a", "b", "c"}) acquire(key);
+    EXPECT_EQ(claim(*session_, claim_of("first")).value().kind, Begun::in_progress);
+    EXPECT_EQ(refused, GetParam() == "mysql" ? 1 : 0);
+    pool_->rewrite = nullptr;
+}
+
 std::vector<std::string> mysql_kinds() {
     std::vector<std::string> kinds = plain_sql_kinds();
     std::erase(kinds, "postgres");
