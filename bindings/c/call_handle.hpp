@@ -32,7 +32,7 @@ struct nebis_call {
     std::exception_ptr http_failure;  ///< why `nebis_prepare` did not accept an HTTP status
 
     // What the program has been shown, each after the storage that it points into.
-    std::string key, trace_id, transaction_id;
+    std::string key, trace_id, transaction_id, request_id;
     std::optional<nebis_attempt> attempt;
     nebis::SqlStatement mark;
     std::vector<nebis_parameter> parameters;

@@ -87,12 +87,29 @@ nebis_status check_sender(const char* function, const nebis_sender* given) {
     return NEBIS_OK;
 }
 
-std::shared_ptr<const identify::Sender> sender_of(const nebis_sender& from, std::string_view own_tenant) {
+/// Moves the headers that `nebis_sender` describes as inherited to their own member.
+void separate_inherited_headers(identify::Sender& sender) {
+    constexpr std::string_view prefix = ":inherited:";
+    std::vector<Header> own;
+    for (Header& one : *sender.headers) {
+        if (!one.name.starts_with(prefix)) {
+            own.push_back(std::move(one));
+            continue;
+        }
+        if (!sender.inherited_headers) sender.inherited_headers.emplace();
+        sender.inherited_headers->push_back({one.name.substr(prefix.size()), std::move(one.value)});
+    }
+    sender.headers = std::move(own);
+}
+
+std::shared_ptr<identify::Sender> sender_of(const nebis_sender& from, std::string_view own_tenant) {
     using EntryPoint = identify::Sender::EntryPoint;
     const bool spring = (from.flags & NEBIS_SPRING_RECORDS) != 0;
     auto sender = std::make_shared<identify::Sender>();
     sender->entry_point = spring ? EntryPoint::spring : EntryPoint::c_api;
     sender->headers = headers_of(from.headers, from.header_count);
+    if (spring && std::ranges::find(*sender->headers, ":inherited:", &Header::name) != sender->headers->end())
+        separate_inherited_headers(*sender);
     sender->query = view(from.query);
     sender->address = view(from.address);
     ((from.flags & NEBIS_EMPTY_SESSION) != 0 ? sender->empty_session : sender->session) = view(from.session);
@@ -133,6 +150,7 @@ std::shared_ptr<const identify::RequestForms> forms_of(const nebis_request& from
         forms->previous_caller = {std::string(view(from.previous_principal)), std::string(view(from.previous_tenant))};
     if (key_changed) forms->previous_key = Header{std::string(own_key_header), std::string(view(from.previous_key))};
     forms->arguments_vary = (from.flags & NEBIS_ARGUMENTS_VARY) != 0;
+    forms->received_is_new = from.received != nullptr && (from.flags & NEBIS_RECEIVED_IS_NEW) != 0;
     forms->marks_writes = (from.flags & NEBIS_MARKS_WRITES) != 0;
     forms->headers_are_new = (from.flags & NEBIS_HEADERS_ARE_NEW) != 0;
     forms->fields = headers_of(from.fields, from.field_count);
@@ -169,8 +187,9 @@ nebis_status read_input(const char* function, const nebis_request* given, nebis_
     if (known.parameter_count > (known.parameters != nullptr ? max_route_parameters : 0))
         return misuse(std::string(function) +
                       ": request.parameters must point to parameter_count elements, 256 at most");
-    if ((known.flags &
-         ~std::uint64_t{NEBIS_CALLER_CHANGED | NEBIS_ARGUMENTS_VARY | NEBIS_HEADERS_ARE_NEW | NEBIS_MARKS_WRITES}) != 0)
+    constexpr std::uint64_t flags = NEBIS_CALLER_CHANGED | NEBIS_ARGUMENTS_VARY | NEBIS_HEADERS_ARE_NEW |
+                                    NEBIS_MARKS_WRITES | NEBIS_RECEIVED_IS_NEW;
+    if ((known.flags & ~flags) != 0)
         return misuse(std::string(function) + ": request.flags has an unknown flag; zero the struct first");
     if (known.field_count > (known.fields != nullptr ? payload::max_fields : 0))
         return misuse(std::string(function) + ": request.fields must point to field_count elements, 8 at most");
@@ -230,9 +249,14 @@ Request request_of(const nebis_operation& operation, const nebis_request& from) 
     request.request_id = view(from.request_id);
     nebis_request known = from;
     if (from.sender != nullptr) {
-        request.sender = sender_of(*from.sender, request.tenant);
-        if ((from.sender->flags & NEBIS_SPRING_ACCOUNT_KEYS) != 0)
-            request.tenant = identify::with_spring_accounts(std::move(request.tenant), *request.sender->headers);
+        const auto sender = sender_of(*from.sender, request.tenant);
+        request.sender = sender;
+        if ((from.sender->flags & NEBIS_SPRING_ACCOUNT_KEYS) != 0) {
+            if (sender->inherited_headers)
+                sender->inherited_tenant = identify::with_spring_accounts(request.tenant, *sender->inherited_headers);
+            request.tenant = identify::with_spring_accounts(std::move(request.tenant), *sender->headers);
+            if (sender->inherited_tenant == request.tenant) sender->inherited_tenant.reset();
+        }
         // The program cannot know whether the accounts have changed its caller.
         if (view(from.previous_principal) == request.principal && view(from.previous_tenant) == request.tenant)
             known.flags &= ~std::uint64_t{NEBIS_CALLER_CHANGED};

@@ -57,9 +57,10 @@ void remove_refusal_type(Response& refusal) {
 void show_attempt(nebis_call& call, const Execution& execution) {
     call.key = execution.key();
     call.trace_id = execution.trace_id();
+    call.request_id = execution.request_id();
     if (!call.own_coordinator) call.transaction_id = execution.transaction_id();
-    call.attempt = nebis_attempt{bytes_of(call.key), bytes_of(call.trace_id), bytes_of(call.transaction_id),
-                                 execution.fencing_token(), execution.attempt()};
+    call.attempt = nebis_attempt{bytes_of(call.key),        bytes_of(call.trace_id), bytes_of(call.transaction_id),
+                                 execution.fencing_token(), execution.attempt(),     bytes_of(call.request_id)};
 }
 
 const nebis_statement* show_statement(nebis_call& call) {

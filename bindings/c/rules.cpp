@@ -5,6 +5,7 @@
 #include "errors.hpp"
 #include "grpc_codes.hpp"
 #include "headers.hpp"
+#include "identify/senders/field_roles.hpp"
 #include "inputs.hpp"
 #include "outputs.hpp"
 #include "problems.hpp"
@@ -72,6 +73,16 @@ nebis_certainty nebis_http_certainty(const nebis_response* response) {
 
 int nebis_http_may_replay(nebis_bytes header_name) {
     return static_cast<int>(nebis::http::may_replay_header(nebis::c::view(header_name)));
+}
+
+int nebis_names_caller(nebis_bytes header_name) {
+    using nebis::identify::FieldRole;
+    FieldRole role = FieldRole::credential;
+    nebis::c::guarded([&] {
+        role = nebis::identify::role_of(nebis::c::view(header_name));
+        return NEBIS_OK;
+    });
+    return static_cast<int>(role == FieldRole::account || role == FieldRole::credential);
 }
 
 int nebis_grpc_code(nebis_bytes problem, int http_status, int handler_ran) {

@@ -213,7 +213,7 @@ private:
             const std::string key = std::string(field_section) + name;
             if (!payload::is_field_name(name))
                 blame(key, "'" + name.substr(0, 80) + "' is not a valid name for a business field",
-                      "use 1 to 64 letters, digits, . _ and -");
+                      "use 1 to 64 ASCII letters, digits, . _ and -");
             if (++count == payload::max_fields + 1)
                 blame(key, "an operation can have at most 8 business fields", "remove some, or use store-request");
         }

@@ -82,7 +82,7 @@ private:
         for (auto name = op_.steps.begin(); name != op_.steps.end(); ++name) {
             if (!is_step_name(*name))
                 refuse({}, "'" + name->substr(0, 80) + "' is not a valid name for a step",
-                       "use 1 to 32 letters, digits, _ and -");
+                       "use 1 to 32 ASCII letters, digits, _ and -");
             if (std::find(op_.steps.begin(), name, *name) != name)
                 refuse({}, "the step '" + *name + "' is listed twice", "list it once, and call it with items");
         }

@@ -39,7 +39,7 @@ std::optional<Complaint> check_table_name(std::string_view text) {
     const bool good = !text.empty() && (is_letter(text[0]) || text[0] == '_') &&
                       std::ranges::all_of(text, [](char c) { return is_alnum(c) || c == '_'; });
     if (good) return std::nullopt;
-    return plain("is not a valid table name", "use letters, digits and _, not beginning with a digit");
+    return plain("is not a valid table name", "use ASCII letters, digits and _, not beginning with a digit");
 }
 
 std::optional<Complaint> check_shard(std::string_view text) {
@@ -53,13 +53,13 @@ std::optional<Complaint> check_operation_name(std::string_view text) {
     const bool good = !text.empty() && text.size() <= 64 &&
                       std::ranges::all_of(text, [](char c) { return is_alnum(c) || is_one_of(c, "._:/{} -"); });
     if (good) return std::nullopt;
-    return plain("is not a valid operation name", "use 1 to 64 letters, digits, spaces and . _ : / { } -");
+    return plain("is not a valid operation name", "use 1 to 64 ASCII letters, digits, spaces and . _ : / { } -");
 }
 
 std::optional<Complaint> check_plain_name(std::string_view text) {
     if (!text.empty() && std::ranges::all_of(text, [](char c) { return is_alnum(c) || is_one_of(c, "._-"); }))
         return std::nullopt;
-    return plain("is not a valid name", "use letters, digits, . _ and -");
+    return plain("is not a valid name", "use ASCII letters, digits, . _ and -");
 }
 
 std::optional<Complaint> check_service_name(std::string_view text) {
@@ -153,7 +153,7 @@ std::optional<Complaint> check_cron(std::string_view text) {
 std::optional<Complaint> check_key_prefix(std::string_view text) {
     // Braces would change the Redis Cluster hash tag. Spaces and control bytes would make keys hard to type.
     if (std::ranges::all_of(text, [](char c) { return is_alnum(c) || is_one_of(c, "._:-/"); })) return std::nullopt;
-    return plain("is not a valid key prefix", "use letters, digits, . _ : - and /, such as \"prod:\"");
+    return plain("is not a valid key prefix", "use ASCII letters, digits, . _ : - and /, such as \"prod:\"");
 }
 
 }  // namespace nebis::config

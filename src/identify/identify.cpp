@@ -387,7 +387,9 @@ std::uint8_t Identification::scheme_for_request(std::uint8_t configured) const n
     if (const auto* proxied = proxied_form(request_); proxied && configured == current_scheme)
         return proxied->writes_scheme_4 ? received_scheme : configured;
     const bool binary = has_binary_body(request_) && !request_.forms->scheme_is_pinned;
-    return configured == current_scheme && (binary || received_form(request_)) ? received_scheme : configured;
+    const bool received =
+        received_form(request_) && !(request_.forms->received_is_new && state_.rules.is_scheme_pinned);
+    return configured == current_scheme && (binary || received) ? received_scheme : configured;
 }
 
 Result<std::string> Identification::all_parameters() {

@@ -40,6 +40,7 @@ struct IdentifyRules {
     bool caller_required = false;  ///< reject a request without the principal or tenant that its scope needs
     HashLimits limits = {};
     std::uint8_t hash_scheme = current_scheme;  ///< of new records
+    bool is_scheme_pinned = false;              ///< `request-hash-scheme` is set
     std::size_t key_min = 1;                    ///< minimum length of a key from a header
     std::size_t key_max = 255;
     std::size_t public_key_min = 2;  ///< the minimum in the public scope, where short keys are easy to guess

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "telemetry/duplicate_counter.hpp"
 
+#include "base/ascii.hpp"
 #include "base/json_writer.hpp"
 #include "telemetry/log.hpp"
 
@@ -21,7 +22,14 @@ std::string caller_name(std::string_view name) {
 }  // namespace
 
 std::string caller_label(std::string_view tenant, std::string_view principal) {
-    return (tenant.empty() ? "" : caller_name(tenant) + "/") + caller_name(principal);
+    // The Spring starter appends a line such as "x-user-id=7" to the tenant for each account in the headers.
+    const bool has_accounts = tenant.find('\n') != std::string_view::npos;
+    std::string label;
+    while (!tenant.empty())
+        if (const std::string_view line = base::next_piece(tenant, '\n'); !line.empty())
+            label += caller_name(line) + "/";
+    if (has_accounts && principal.empty() && !label.empty()) label.pop_back();
+    return label + caller_name(principal);
 }
 
 void DuplicateCounter::count(std::string_view trace_id, std::string_view tenant, std::string_view principal) noexcept {

@@ -318,6 +318,13 @@ TEST(DuplicateCounter, EstimatesAFloodInBoundedMemory) {
     EXPECT_THAT(counts.at("hot").caller, Not(HasSubstr("ttt")));
 }
 
+TEST(DuplicateCounter, NamesACallerByTheAccountsInItsHeaders) {
+    EXPECT_EQ(telemetry::caller_label("\nx-user-id=7", ""), "x-user-id=7");
+    EXPECT_EQ(telemetry::caller_label("north\nx-org-id=2\nx-user-id=7", "ann"), "north/x-org-id=2/x-user-id=7/ann");
+    EXPECT_EQ(telemetry::caller_label("north", ""), "north/");
+    EXPECT_THAT(telemetry::caller_label("\nx-user-id=" + std::string(80, 't'), ""), Not(HasSubstr("ttt")));
+}
+
 TEST(AdminInputs, ReadsTimesAsPeopleWriteThem) {
     for (const char* text :
          {"2026-01-31T09:30:00Z", "2026-01-31 09:30", "2026-01-31T17:30+08:00", "2026-01-31T04:30:00.000-0500"})

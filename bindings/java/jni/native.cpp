@@ -199,6 +199,13 @@ JNIEXPORT jint Java_io_nebis_jni_Native_redeliveryFor(JNIEnv* env, jclass, jbyte
     });
 }
 
+JNIEXPORT jboolean Java_io_nebis_jni_Native_namesCaller(JNIEnv* env, jclass, jbyteArray packed) {
+    return guarded(env, [&] {
+        Reader in(env, packed);
+        return static_cast<jboolean>(nebis_names_caller(in.bytes()) != 0);
+    });
+}
+
 JNIEXPORT jint Java_io_nebis_jni_Native_grpcCode(JNIEnv* env, jclass, jbyteArray packed, jint status, jboolean ran) {
     return guarded(env, [&] {
         Reader in(env, packed);
@@ -379,6 +386,13 @@ JNIEXPORT jbyteArray Java_io_nebis_jni_Native_attempt(JNIEnv* env, jclass, jlong
         Writer out;
         out.bytes(attempt->key).bytes(attempt->trace_id).bytes(attempt->transaction_id);
         return out.number(static_cast<std::int64_t>(attempt->fencing_token)).number(attempt->number).array(env);
+    });
+}
+
+JNIEXPORT jbyteArray Java_io_nebis_jni_Native_requestId(JNIEnv* env, jclass, jlong call) {
+    return guarded(env, [&] {
+        const nebis_attempt* attempt = nebis_get_attempt(as_call(call));
+        return Writer().bytes(attempt == nullptr ? nebis_bytes{} : attempt->request_id).array(env);
     });
 }
 

@@ -338,7 +338,7 @@ bool SourceMerger::good_name(const std::vector<std::string>& path, const std::st
         complaint = check_plain_name(name);
         if (!complaint && (name.size() > 16 || name.find('.') != std::string::npos))
             complaint = Complaint{"is not a valid key id", ""};
-        if (complaint) complaint->hint = "use 1 to 16 letters, digits, _ and -";
+        if (complaint) complaint->hint = "use 1 to 16 ASCII letters, digits, _ and -";
     } else {
         complaint = check_plain_name(name);
     }

@@ -2,6 +2,7 @@
 #include "config/key_table.hpp"
 #include "config/value_checks.hpp"
 #include "identify/body/canonical.hpp"
+#include "identify/request_forms.hpp"
 
 /// The rows that hold for the whole instance.
 namespace nebis::config {
@@ -212,10 +213,11 @@ std::vector<Row> upkeep_rows() {
          .field = [](T& t) -> Field { return &t.settings.request_hash_scheme; },
          .kind = Kind::count,
          .min = identify::first_scheme,
-         .max = identify::current_scheme,
+         .max = identify::received_scheme,
          .unset = "the newest",
-         .about = "The request hash scheme for new records. Every release reads all earlier schemes. Set it only for "
-                  "an upgrade from 0.1.0 or 0.2.0, as docs/operate/upgrade-older.md describes.",
+         .about = "The request hash scheme for new records. Every release reads all earlier schemes. Set it only "
+                  "while an earlier release shares the records: 4 keeps the hashes that 0.7.0 gives protobuf "
+                  "messages in Java. docs/operate/upgrade-older.md has the values for 0.1.0 and 0.2.0.",
          .too_low = "requests that only the newest scheme distinguishes count as equal",
          .too_high = "an older release refuses retries of new records"},
         {.path = "instance",

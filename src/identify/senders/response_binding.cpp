@@ -25,7 +25,14 @@ enum class SenderPart : char {
     credentials = 'c',  ///< those whose names suggest a credential, or else every unfamiliar header and every cookie
     unfamiliar = 'u',   ///< the same, with the unfamiliar headers in any case
     everything = 's',   ///< all that is not known to be harmless, and the client's address
+    own_headers = 'o',  ///< covers nothing; says that the key is not one that a call within a process has inherited
 };
+
+/// Dubbo's protocol Triple adds the name of the calling application, which is no user's credential.
+bool is_credential_of_call(const Header& one) {
+    return base::holds_credentials(one) ||
+           (!one.value.empty() && !one.name.starts_with("tri-") && role_of(one.name) == FieldRole::credential);
+}
 
 /// Reads what one request says about its sender.
 class SenderFields {
@@ -51,7 +58,7 @@ public:
         if (!is_gateway()) parts.push_back(SenderPart::accounts);
         if (sender_.gets_no_response) return parts;
         if (sender_.service_call) {
-            const bool has_credential = !known && std::ranges::any_of(headers_, base::holds_credentials);
+            const bool has_credential = !known && std::ranges::any_of(headers_, is_credential_of_call);
             if (has_credential) parts.push_back(SenderPart::credentials);
             return parts;
         }
@@ -78,6 +85,11 @@ public:
     /// The first request may have emptied its session or filled it, and the same session is still the same sender.
     bool matches(SenderPart part, std::string_view stored) const {
         if (base::constant_time_equal(digest(part), stored)) return true;
+        if (sender_.service_call && !uses_http_rules_) {
+            SenderFields earlier = *this;  // release 0.7.0 used them for a call with cookies
+            earlier.uses_http_rules_ = true;
+            return earlier.matches(part, stored);
+        }
         if (sender_.empty_session.empty() && (session_.empty() || !has_session_cookie(part))) return false;
         SenderFields earlier = *this;
         earlier.session_ = sender_.empty_session;
@@ -171,10 +183,12 @@ private:
         if (ignored_cookies != nullptr) *ignored_cookies = selection.ignored_cookies();
         std::vector<BoundField> fields = selection.fields();
         // A servlet container may start an empty session between two tries.
-        const bool skips_session = !keeps_unfamiliar && sender_.entry_point == Sender::EntryPoint::spring;
+        const bool skips_session =
+            uses_http_rules_ && !keeps_unfamiliar && sender_.entry_point == Sender::EntryPoint::spring;
         std::erase_if(fields, [&](const BoundField& field) {
             const std::string_view name = plain_name(field);
             if (field.is_cookie) return skips_session && is_servlet_session_cookie(name);
+            if (field.role == FieldRole::unfamiliar && !uses_http_rules_) return true;
             return name.starts_with('-') || is_harmless_header(name);  // the former began with ':'
         });
         return fields;
@@ -241,6 +255,8 @@ private:
     const std::span<const Header> headers_;
     const FieldRule rule_;
     std::string_view session_;
+    /// A remote procedure call has no session, and attachments such as a transaction's id differ between its retries.
+    bool uses_http_rules_ = !sender_.service_call;
 };
 
 const Header* stored_header(const Response& stored, std::string_view name) {
@@ -275,6 +291,8 @@ std::vector<Header> binding_of(const Request& request, KeyRule::Kind key_source,
         text.append(text.empty() ? "" : ",").append({static_cast<char>(part), '='}).append(sender.digest(part, fields));
         marks.add(fields);
     }
+    if (request.sender->service_call || request.sender->inherited_headers)
+        text.append(text.empty() ? "" : ",").append({static_cast<char>(SenderPart::own_headers), '='});
     if (!text.empty()) binding.push_back({std::string(sender_header), std::move(text)});
     if (std::string marked = marks.take(); !marked.empty())
         binding.push_back({std::string(sender_header), std::move(marked)});
@@ -297,6 +315,12 @@ std::vector<Header> stored_binding(const Response& stored) {
     for (const Header& one : stored.headers)
         if (is_binding_header(one) || one.name == spring_resolved_header) binding.push_back(one);
     return binding;
+}
+
+bool is_keyed_by_own_headers(const Response& stored) {
+    bool found = false;
+    for_each_part(stored, [&](SenderPart part, std::string_view) { found = found || part == SenderPart::own_headers; });
+    return found;
 }
 
 bool may_receive(const Response& stored, const Request& request, const SharingRules& rules) {

@@ -41,6 +41,9 @@ void remove_binding(Response& response) noexcept;
 /// The headers of a stored response that say who may get it.
 std::vector<Header> stored_binding(const Response& stored);
 
+/// False if the response may be that of a call within a process, stored under the accounts of the outer request.
+bool is_keyed_by_own_headers(const Response& stored);
+
 /// Returns whether a request that has a sender may get this stored response.
 bool may_receive(const Response& stored, const Request& request, const SharingRules& rules);
 /// For the log: the fields in which the request differs from the first. Empty if the response does not tell.

@@ -43,6 +43,11 @@ struct Sender {
         std::string tenant_without_accounts;
     };
     std::optional<ServiceCall> service_call = {};
+
+    /// For a call within a process, whose own headers override those of the request that makes it: that request's
+    /// headers. Release 0.7.0 saw only these.
+    std::optional<std::vector<Header>> inherited_headers = {};
+    std::optional<std::string> inherited_tenant = {};  ///< set if they gave the call another key
 };
 
 }  // namespace nebis::identify

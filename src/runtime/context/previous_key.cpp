@@ -3,6 +3,7 @@
 
 #include "base/ascii.hpp"
 #include "identify/request_forms.hpp"
+#include "identify/senders/response_binding.hpp"
 #include "identify/senders/sender.hpp"
 #include "identify/trace_id.hpp"
 #include "identify/visitor.hpp"
@@ -17,6 +18,11 @@ namespace {
 bool belongs_to_first_origin(const Record& record) {
     return (record.response && identify::is_of_first_origin(*record.response)) ||
            identify::is_of_first_origin({0, payload::claimed_binding(record), {}});
+}
+
+bool is_keyed_by_own_headers(const Record& record) {
+    return (record.response && identify::is_keyed_by_own_headers(*record.response)) ||
+           identify::is_keyed_by_own_headers({0, payload::claimed_binding(record), {}});
 }
 
 /// The request as it is for an operation under which its origin has this name.
@@ -77,8 +83,24 @@ std::vector<PreviousKey> previous_keys_of_visitor(const OperationState& operatio
     return keys;
 }
 
-/// The request as an earlier release of the binding saw it, if that may give it another key.
-std::optional<Request> with_retired_key(const OperationState& operation, const Request& request) {
+/// The request with the key and the content that an earlier release of the binding gave it.
+Request with_earlier_forms(Request request) {
+    auto forms = std::make_shared<identify::RequestForms>(*request.forms);
+    if (const auto key = std::exchange(forms->previous_key, std::nullopt))
+        std::ranges::replace_if(
+            request.headers, [&](const Header& header) { return header.name == key->name; }, *key);
+    if (std::exchange(forms->received_is_new, false)) forms->received.reset();
+    request.forms = std::move(forms);
+    return request;
+}
+
+/// The request as the latest release saw it that gave it another key, if there is one.
+std::optional<Request> with_retired_key(const OperationState& operation, const Request& request,
+                                        const identify::Identity& current) {
+    const bool has_previous_key = request.forms && request.forms->previous_key;
+    if (request.forms && request.forms->received_is_new &&
+        (has_previous_key || current.source == KeyRule::Kind::all_parameters))
+        return with_earlier_forms(request);
     if (request.sender && request.sender->service_call) {
         const std::string& tenant = request.sender->service_call->tenant_without_accounts;
         const auto is_scope = [&](const Header& one) {
@@ -92,14 +114,22 @@ std::optional<Request> with_retired_key(const OperationState& operation, const R
             return older;
         }
     }
-    if (!request.forms || !request.forms->previous_key) return std::nullopt;
+    return has_previous_key ? std::optional(with_earlier_forms(request)) : std::nullopt;
+}
+
+/// Release 0.7.0 gave a call within a process the key of the outer request's accounts. That key is only read, because
+/// a call for those accounts still has it.
+void add_inherited_key(std::vector<PreviousKey>& keys, const OperationState& operation, const Request& request,
+                       const identify::Identity& current) {
+    if (!request.sender || !request.sender->inherited_tenant || !operation.settings.check_previous_keys) return;
     Request older = request;
-    auto forms = std::make_shared<identify::RequestForms>(*request.forms);
-    const Header key = std::exchange(forms->previous_key, std::nullopt).value_or(Header{});
-    std::ranges::replace_if(
-        older.headers, [&](const Header& header) { return header.name == key.name; }, key);
-    older.forms = std::move(forms);
-    return older;
+    older.tenant = *request.sender->inherited_tenant;
+    auto identity = identify::Identification(operation.identifier, older).key();
+    if (!identity || !identity->keyed) return;
+    if (keys.empty() || keys.front().identity.trace_id != current.trace_id)
+        keys.insert(keys.begin(), {current, &operation.identifier});
+    keys.insert(keys.begin() + 1,
+                {.identity = *std::move(identity), .name = &operation.identifier, .is_inherited = true});
 }
 
 /// The request's own record comes first. Then it reserves the key that an earlier release of the binding gives it.
@@ -119,8 +149,10 @@ std::vector<PreviousKey> previous_keys_of_changed_key(const OperationState& oper
 std::vector<PreviousKey> keys_of_earlier_releases(const OperationState& operation, const Request& request,
                                                   const identify::Identification& identification,
                                                   const identify::Identity& current) {
-    if (!identify::visitor_of(request).empty()) return previous_keys_of_visitor(operation, request, current);
-    if (const auto older = operation.settings.check_previous_keys ? with_retired_key(operation, request) : std::nullopt)
+    if (!identify::visitor_of(request).empty() && !(request.forms && request.forms->received_is_new))
+        return previous_keys_of_visitor(operation, request, current);
+    const bool checks = operation.settings.check_previous_keys;
+    if (const auto older = checks ? with_retired_key(operation, request, current) : std::nullopt)
         return previous_keys_of_changed_key(operation, request, *older, current);
     std::vector<PreviousKey> keys;
     // The request's own record comes first, because an earlier name may still be in use for other requests.
@@ -162,6 +194,12 @@ std::optional<RequestHash> PreviousKey::hash_for(const OperationState& operation
     if (!name) return operation.identifier.hash_under_previous_key(request, record);
     const bool expired = is_final(record.status) && record.expire_time <= record.now;
     if (expired || record.request_hash == identify::reserved_key_hash) return std::nullopt;
+    if (is_inherited) {
+        const auto own = name->hash_like(request, record.request_hash);
+        const bool answers = own && *own == record.request_hash && record.status != RecordStatus::fail &&
+                             !is_keyed_by_own_headers(record);
+        return answers ? std::optional(*own) : std::nullopt;
+    }
     if (without_origin) {
         const auto own = name->hash_like(request, record.request_hash);
         const bool answers = own && *own == record.request_hash && may_be_own_record(operation, request, record);
@@ -179,6 +217,7 @@ std::vector<PreviousKey> previous_keys_of(const OperationState& operation, const
                                           const identify::Identification& identification,
                                           const identify::Identity& current) {
     std::vector<PreviousKey> keys = keys_of_earlier_releases(operation, request, identification, current);
+    add_inherited_key(keys, operation, request, current);
     for (const std::string& name : operation.adopted_names) {
         identify::Identity adopted = current;
         adopted.trace_id = identify::make_trace_id({}, {}, name, current.key);

@@ -66,7 +66,10 @@ Result<identify::Identifier> make_identifier(const config::Settings& global, con
     rules.limits.max_bytes = settings.max_request_bytes;
     rules.limits.max_decoded_bytes = settings.max_request_bytes;
     rules.limits.raw_bodies = settings.raw_bodies;
-    if (const auto scheme = global.request_hash_scheme) rules.hash_scheme = static_cast<std::uint8_t>(*scheme);
+    rules.is_scheme_pinned = global.request_hash_scheme.has_value();
+    // Scheme 4 has the rules of scheme 3, and each request's forms say which of the two it gets.
+    if (const auto scheme = global.request_hash_scheme; scheme && *scheme < identify::current_scheme)
+        rules.hash_scheme = static_cast<std::uint8_t>(*scheme);
     rules.tokens = std::move(tokens);
     rules.retention = settings.retention;
     if (settings.key_generator) rules.key = generator("in code");

@@ -165,7 +165,10 @@ enum {
     /// With `received`: the arguments may differ between retries, so a record that has their hash is never a mismatch.
     NEBIS_ARGUMENTS_VARY = 2,
     NEBIS_HEADERS_ARE_NEW = 4,  ///< an earlier release of your program passed no headers; its records still answer
-    NEBIS_MARKS_WRITES = 8      ///< since version 5; see `nebis_mark_write`
+    NEBIS_MARKS_WRITES = 8,     ///< since version 5; see `nebis_mark_write`
+    /// Since version 7: an earlier release of your program did not set `received`. Its records still answer, and
+    /// `request-hash-scheme: 4` keeps its hashes.
+    NEBIS_RECEIVED_IS_NEW = 16
 };
 
 enum {
@@ -186,7 +189,9 @@ enum {
 /// another one is refused with the problem "other-credential". See docs/guide/callers.md.
 typedef struct nebis_sender {
     size_t size;
-    const nebis_header* headers;  ///< all of them, including Host and Cookie
+    /// All of them, including Host and Cookie. With NEBIS_SPRING_RECORDS, a call within the process also has the name
+    /// ":inherited:", and that prefix before each header of the request that makes the call.
+    const nebis_header* headers;
     size_t header_count;
     nebis_bytes query;
     nebis_bytes address;  ///< the IP address of the connection's other end
@@ -220,7 +225,7 @@ typedef struct nebis_request {
     /// The caller as an earlier release of your program named it. Its records still answer.
     nebis_bytes previous_principal;
     nebis_bytes previous_tenant;
-    uint64_t flags;  ///< NEBIS_CALLER_CHANGED, NEBIS_ARGUMENTS_VARY, NEBIS_HEADERS_ARE_NEW, NEBIS_MARKS_WRITES
+    uint64_t flags;  ///< NEBIS_CALLER_CHANGED and the others of its enum
     /// Business fields that you computed, such as "order" and "SO-1". At most 8; their names have letters, digits, '.',
     /// '_' and '-'. They are not redacted. A setting "business-fields.<name>" replaces the field of that name.
     const nebis_header* fields;
@@ -288,6 +293,7 @@ typedef struct nebis_attempt {
     nebis_bytes transaction_id;  ///< from a configured coordinator, to pass to its branches
     uint64_t fencing_token;      ///< 0: the handler runs without a record
     uint32_t number;             ///< starts at 1
+    nebis_bytes request_id;      ///< since version 7: that of the request, or one that is derived from the key
 } nebis_attempt;
 
 typedef enum nebis_outcome {
@@ -392,6 +398,9 @@ typedef enum nebis_redelivery {
 
 /// What a consumer does with a message whose answer has this `problem`.
 nebis_redelivery nebis_redelivery_for(nebis_bytes problem);
+
+/// Whether the name of a header suggests an account or a credential. Since version 7.
+int nebis_names_caller(nebis_bytes header_name);
 
 /// The gRPC status code for a `problem`. `http_status` counts only for "rejected". Since version 6.
 int nebis_grpc_code(nebis_bytes problem, int http_status, int handler_ran);
