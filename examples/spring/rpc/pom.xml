@@ -114,6 +114,13 @@
         <configuration>
           <protocVersion>${protobuf.version}</protocVersion>
           <ignoreProjectDependencies>true</ignoreProjectDependencies>
+          <importDependencies>
+            <importDependency>
+              <groupId>com.google.protobuf</groupId>
+              <artifactId>protobuf-java</artifactId>
+              <version>${protobuf.version}</version>
+            </importDependency>
+          </importDependencies>
           <binaryMavenPlugins>
             <binaryMavenPlugin>
               <groupId>io.grpc</groupId>
@@ -127,6 +134,7 @@
           <execution>
             <goals>
               <goal>generate</goal>
+              <goal>generate-test</goal>
             </goals>
           </execution>
         </executions>

@@ -51,6 +51,8 @@ final class Native {
 
     static native int parseDefaults(byte[] text);
 
+    static native boolean namesCaller(byte[] headerName);
+
     static native int grpcCode(byte[] problem, int httpStatus, boolean handlerRan);
 
     static native int sqlErrorTraits(byte[] state, int mysqlNumber);
@@ -100,6 +102,8 @@ final class Native {
     static native byte[] answer(long call);
 
     static native byte[] attempt(long call);
+
+    static native byte[] requestId(long call);
 
     static native boolean holdsLease(long call);
 

@@ -48,6 +48,11 @@ public final class NativeCall implements AutoCloseable {
         });
     }
 
+    /** Returns the id for tracing of the attempt's request. It is empty if the call has no attempt. */
+    public String requestId() {
+        return locked(() -> new Unpacker(Native.requestId(handle())).text());
+    }
+
     /** Returns whether the lease is certainly held; false after {@link #close}. */
     public boolean holdsLease() {
         return locked(() -> handle != 0 && Native.holdsLease(handle));

@@ -37,6 +37,12 @@ public final class NativeRules {
         return Native.httpMayReplay(new Packer(64).text(headerName).array());
     }
 
+    /** Returns whether the name of a header suggests an account or a credential. */
+    public static boolean namesCaller(String headerName) {
+        NativeLibrary.load();
+        return Native.namesCaller(new Packer(64).text(headerName).array());
+    }
+
     /** Returns the problem document for a type of docs/reference/problems.md. */
     public static Response problem(String type, String detail, long retryAfterMillis) {
         NativeLibrary.load();

@@ -13,6 +13,7 @@ public final class Request {
     private static final int ARGUMENTS_VARY = 2;
     private static final int HEADERS_ARE_NEW = 4;
     private static final int MARKS_WRITES = 8;
+    private static final int RECEIVED_IS_NEW = 16;
 
     private final List<Header> headers = new ArrayList<>();
     private final List<Header> fields = new ArrayList<>();
@@ -47,7 +48,7 @@ public final class Request {
         return this;
     }
 
-    /** Sets the key that release 0.5.0 gives the request, if it differs, so that its record still answers. */
+    /** Sets the key that an earlier release gives the request, if it differs, so that its record still answers. */
     public Request previousKey(String value) {
         previousKey = value;
         return this;
@@ -139,6 +140,22 @@ public final class Request {
         received = value;
         flags |= argumentsVary ? ARGUMENTS_VARY : 0;
         return this;
+    }
+
+    /** Sets the form of the arguments that is hashed. Release 0.7.0 hashed those of {@link #arguments}. */
+    public Request canonicalArguments(byte[] json) {
+        flags |= RECEIVED_IS_NEW;
+        return received(new Request().arguments(json), false);
+    }
+
+    /** Returns whether the body or the arguments are these bytes. */
+    public boolean hasBody(byte[] value) {
+        return Arrays.equals(body, value);
+    }
+
+    /** Returns whether anything is hashed in place of the arguments. */
+    public boolean hasReceivedForm() {
+        return received != null;
     }
 
     /** Sets the caller as release 0.2.0 named it, so that its records still answer. */

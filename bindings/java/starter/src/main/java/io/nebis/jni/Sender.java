@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.jni;
 
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 
@@ -24,6 +25,8 @@ public record Sender(List<Header> headers, String query, String address, String 
     static final int SPRING_RECORDS = 2;
     static final int EMPTY_SESSION = 8;
 
+    private static final String INHERITED = ":inherited:";
+
     /** Creates a sender without an empty session. */
     public Sender(List<Header> headers, String query, String address, String session) {
         this(headers, query, address, session, null);
@@ -33,6 +36,21 @@ public record Sender(List<Header> headers, String query, String address, String 
     public Sender withSession(String id, Collection<String> attributes) {
         return attributes.stream().allMatch(name -> name.startsWith("org.springframework."))
                 ? new Sender(headers, query, address, null, id) : new Sender(headers, query, address, id);
+    }
+
+    /**
+     * Returns the sender of a call that this sender's request makes within the JVM. The call's own headers override the
+     * request's, which the engine still needs to find the records of release 0.7.0.
+     */
+    public Sender overriddenBy(List<Header> own) {
+        List<Header> all = new ArrayList<>(own);
+        headers.stream().filter(one -> own.stream().noneMatch(other -> other.name().equalsIgnoreCase(one.name())))
+                .forEach(all::add);
+        if (headers.stream().noneMatch(one -> INHERITED.equals(one.name()))) {
+            all.add(new Header(INHERITED, ""));
+            headers.forEach(one -> all.add(new Header(INHERITED + one.name(), one.value())));
+        }
+        return new Sender(all, query, address, session, emptySession);
     }
 
     /** Leaves out the values, which are secrets. */

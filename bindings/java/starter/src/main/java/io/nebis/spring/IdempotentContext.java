@@ -15,6 +15,19 @@ public interface IdempotentContext {
         return CurrentAttempt.get() instanceof IdempotentContext running ? running : NoAttempt.INSTANCE;
     }
 
+    /** Returns the {@link #requestId} of the current attempt. */
+    static String getRequestId() {
+        return current().requestId();
+    }
+
+    /**
+     * Returns an id for tracing: the header X-Request-Id, or else one that is the same for all tries of a key. It is
+     * empty without an attempt. Call it before the attempt ends.
+     */
+    default String requestId() {
+        return "";
+    }
+
     /** Returns the key, number, fencing token and transaction id. Call it before the attempt ends. */
     Attempt attempt();
 

@@ -13,7 +13,7 @@ public record Compatibility(RequestIdentity identity, WriteWatching writes, Repl
     public static Compatibility of(String defaults, DeclaredEffects effects, String hashScheme) {
         Set<Behaviour> behaviours = Behaviour.of(defaults);
         boolean writesOldFormats = hashScheme != null && Integer.parseInt(hashScheme.strip()) < FIRST_SCHEME_OF_0_3;
-        return new Compatibility(new RequestIdentity(behaviours, writesOldFormats),
+        return new Compatibility(new RequestIdentity(behaviours, writesOldFormats, hashScheme != null),
                 new WriteWatching(behaviours, effects.isDeclared()),
                 new Replays(behaviours, effects.isDeclared(), writesOldFormats), new SafetyRules(behaviours));
     }

@@ -8,8 +8,9 @@ import java.util.Set;
  * What makes two calls the same request.
  *
  * @param writesOldFormats instances of release 0.2.0 still share the records, so no key or hash may change
+ * @param isSchemePinned those of release 0.7.0 or earlier do, so a protobuf message in a key counts by its bytes
  */
-public record RequestIdentity(Set<Behaviour> behaviours, boolean writesOldFormats) {
+public record RequestIdentity(Set<Behaviour> behaviours, boolean writesOldFormats, boolean isSchemePinned) {
     /** Returns whether every controller is hashed by what the client sent, in place of its arguments. */
     public boolean hashesSentContent() {
         return usesNewFormat(Behaviour.HASHES_SENT_CONTENT);

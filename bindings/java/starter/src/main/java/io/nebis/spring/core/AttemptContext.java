@@ -16,6 +16,11 @@ interface AttemptContext extends IdempotentContext, StepCaller, CallingAttempt {
     }
 
     @Override
+    default String requestId() {
+        return call().requestId();
+    }
+
+    @Override
     default boolean holdsLease() {
         return call().holdsLease();
     }

@@ -233,8 +233,10 @@ final class AttemptResults {
         }
         Result encoded = new Result(Certainty.UNLISTED, stamp(method.exceptions().encode(failure)), false,
                 FailureClassifier.typeNames(deciding), failedStep, method.classifier().engineFlags());
-        return end(FailureClassifier.isTemporary(deciding) ? Exit.TEMPORARY_EXCEPTION : Exit.EXCEPTION, choice,
-                carrying(encoded, replacement), all -> all.ofFailure(deciding, isNested(deciding)))
+        boolean isNoReply = method.entryPoint().isNoReply(deciding);
+        return end(isNoReply || FailureClassifier.isTemporary(deciding) ? Exit.TEMPORARY_EXCEPTION : Exit.EXCEPTION,
+                choice, carrying(encoded, replacement), all -> all.ofFailure(deciding, isNested(deciding)))
+                .with(Circumstance.NO_REPLY, isNoReply)
                 .with(Circumstance.EXPLAINED, failedStep != 0 || method.classifier().isFinal(deciding))
                 .with(Circumstance.BUG, isBugAfterCompletion(deciding))
                 .with(Circumstance.TRANSIENT_DATABASE_FAILURE, FailureClassifier.isTransientInDatabase(deciding));
@@ -242,7 +244,8 @@ final class AttemptResults {
 
     AttemptEnd ofCommittedFailure(Throwable failure) {
         return end(Exit.COMMITTED_EXCEPTION, new Choice(choose(failure).declaration(), false),
-                Result.done(stamp(method.exceptions().encode(failure))), all -> all.ofCommittedFailure(failure));
+                Result.done(stamp(method.exceptions().encode(failure))), all -> all.ofCommittedFailure(failure))
+                .with(Circumstance.NO_REPLY, method.entryPoint().isNoReply(failure));
     }
 
     /** Advice, such as an open circuit breaker, has answered with the exception or, if that is null, with the value. */
@@ -369,7 +372,11 @@ final class AttemptResults {
         return rules.follows(choose(failure).declaration());
     }
 
+    /** No list or classifier was written for a call without a reply. */
     private Choice choose(Throwable failure) {
+        if (method.entryPoint().isNoReply(failure)) {
+            return Choice.NONE;
+        }
         return steps != null && steps.isRefusal(failure) ? new Choice(Declaration.REFUSAL, false)
                 : method.classifier().choose(failure, isNested(failure));
     }

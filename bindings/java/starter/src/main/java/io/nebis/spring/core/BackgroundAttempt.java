@@ -33,6 +33,11 @@ abstract class BackgroundAttempt implements IdempotentContext, StepCaller {
     }
 
     @Override
+    public final String requestId() {
+        return call.requestId();
+    }
+
+    @Override
     public final boolean holdsLease() {
         return call.holdsLease();
     }

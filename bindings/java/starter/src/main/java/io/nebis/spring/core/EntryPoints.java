@@ -5,12 +5,17 @@ import io.nebis.spring.dubbo.DubboMethod;
 import io.nebis.spring.effects.DeclaredEffects;
 import io.nebis.spring.grpc.GrpcMethod;
 import io.nebis.spring.method.IdempotentMethod;
+import io.nebis.spring.method.MethodKind;
 import io.nebis.spring.method.ReturnTypes;
 import io.nebis.spring.rpc.EntryPoint;
 import java.util.Arrays;
+import org.springframework.util.ClassUtils;
 
 /** Finds a method's transport by the names of its types, so that no missing library is loaded. */
 final class EntryPoints {
+    private static final boolean HAS_DUBBO = ClassUtils.isPresent("org.apache.dubbo.rpc.RpcContextAttachment",
+            EntryPoints.class.getClassLoader());
+
     private EntryPoints() { }
 
     /** Throws IllegalArgumentException for a method that its transport calls in a way that cannot be protected. */
@@ -28,6 +33,9 @@ final class EntryPoints {
         }
         boolean isDubboService = method.hasAnnotation("org.apache.dubbo.config.annotation.DubboService")
                 || method.hasAnnotation("org.apache.dubbo.config.annotation.Service");
-        return isDubboService && !method.isStep() ? new DubboMethod() : EntryPoint.NONE;
+        // XML, a @Bean method or code can export any bean.
+        boolean mayBeExported = HAS_DUBBO && method.kind() == MethodKind.SERVICE;
+        return (isDubboService || mayBeExported) && !method.isStep() ? new DubboMethod(method.method(), isDubboService)
+                : EntryPoint.NONE;
     }
 }

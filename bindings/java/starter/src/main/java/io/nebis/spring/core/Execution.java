@@ -6,6 +6,7 @@ import io.nebis.jni.Result;
 import io.nebis.spring.effects.Effects;
 import io.nebis.spring.effects.Writes;
 import io.nebis.spring.method.IdempotentMethod;
+import io.nebis.spring.rpc.LateReply;
 import io.nebis.spring.rules.Facts.Circumstance;
 import io.nebis.spring.rules.Facts.TransactionEnd;
 import java.util.Optional;
@@ -23,6 +24,9 @@ public interface Execution {
 
     /** Runs the remaining interceptors and the method. */
     Object proceed() throws Throwable;
+
+    /** Like {@link #proceed}, for a copy from {@link #copyOfInvocation}. */
+    Object proceed(MethodInvocation copy) throws Throwable;
 
     /** Returns a new copy of what {@link #proceed} runs, or null if the other interceptors have already started. */
     MethodInvocation copyOfInvocation();
@@ -68,6 +72,9 @@ public interface Execution {
 
     /** Detaches the call and finishes it when the method's future completes. Returns the future for the caller. */
     CompletableFuture<Object> finishLater(CompletionStage<?> work);
+
+    /** Detaches the call and finishes it when the method has replied. Returns the reply for the client. */
+    LateReply finishLater(LateReply late, TransactionEnd transaction);
 
     /** Describes an exception, which may also come from advice that did not call the method. */
     AttemptEnd failure(Throwable failure);

@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
+import io.nebis.jni.NativeCall;
+import io.nebis.jni.NativeRules;
 import io.nebis.spring.IdempotentException;
 import io.nebis.spring.IdempotentInvocation;
+import io.nebis.spring.NotExecutedException;
+import io.nebis.spring.listener.MessageWait;
 import io.nebis.spring.method.MethodKind;
 import io.nebis.spring.rpc.RpcRequest;
 import io.nebis.spring.steps.StepCall;
@@ -70,6 +74,23 @@ final class Invocation implements IdempotentInvocation {
 
     void refuse(IdempotentException reason) {
         refusal = reason;
+    }
+
+    /** A repeat may have waited until its client has gone. What it called would then fail, and leave the key held. */
+    void refuseIfExpired(NativeCall call) {
+        if (!nested && request instanceof RpcRequest remote && remote.call().isCancelled()
+                && call.attempt() != null && call.attempt().number() > 1) {
+            refuse(new NotExecutedException("the call was cancelled before its turn came"));
+        }
+    }
+
+    /** Pauses a call that has no answer yet, if its transport would otherwise repeat it. Returns whether it did. */
+    boolean waitsAfter(IdempotentException answer) {
+        if (request instanceof RpcRequest remote && remote.isAnsweredBy(owner.method())) {
+            return NativeRules.redeliveryFor(answer.getProblem()) == NativeRules.Redelivery.WAIT
+                    && remote.call().pause();
+        }
+        return !nested && MessageWait.pausesAfter(answer);
     }
 
     ProxyMethodInvocation target() {

@@ -159,8 +159,8 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
     public Object invoke(MethodInvocation target) throws Throwable {
         InboundRequest request = CurrentRequest.get();
         boolean nested = RunningAttempt.isActive();
-        if (!nested && request instanceof RpcRequest remote) {
-            remote.reached(method, targetClass);
+        if (request instanceof RpcRequest remote) {
+            remote.reached(method, targetClass, entryPoint, requests.keyHeaders());
         }
         // A protected controller that another one calls does not answer the HTTP request.
         Invocation invocation = new Invocation(this, target, request,
@@ -208,11 +208,7 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
     /** Claims the key and runs the method, or answers. {@code inner} is set if the other advice has already run. */
     Object run(Invocation invocation, MethodInvocation inner) throws Throwable {
         try {
-            NativeCall call = begin(invocation);
-            Object value = call.answer() == null ? new RunningAttempt(this, call, invocation, inner).run()
-                    : answer(call, invocation, inner == null);
-            secondCalls.returned(invocation, call);
-            return value;
+            return runOrAnswer(invocation, inner);
         } catch (Exception e) {
             secondCalls.failed(invocation);
             answers.protectStatus(e, invocation);
@@ -220,6 +216,25 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
                 return CompletableFuture.failedFuture(e);
             }
             throw e;
+        }
+    }
+
+    /** A duplicate waits here, so that no code of the application runs again for it. */
+    private Object runOrAnswer(Invocation invocation, MethodInvocation inner) throws Throwable {
+        while (true) {
+            boolean hasResult = false;
+            try {
+                NativeCall call = begin(invocation);
+                hasResult = call.answer() == null || call.answer().outcome() == Outcome.REPLAYED;
+                Object value = call.answer() == null ? new RunningAttempt(this, call, invocation, inner).run()
+                        : answer(call, invocation, inner == null);
+                secondCalls.returned(invocation, call);
+                return value;
+            } catch (IdempotentException refusal) {
+                if (hasResult || !invocation.waitsAfter(refusal)) {
+                    throw refusal;
+                }
+            }
         }
     }
 
@@ -239,9 +254,13 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
 
     /** A repeat in the first attempt's global transaction cannot wait for the decision, which waits for it. */
     private boolean waitsByDefault() {
-        return entryPoint.isRemote() && !plan.settings().contains("own-transaction=true")
+        return entryPoint.isRemote() && !beginsGlobalTransaction()
                 && policy.requested("duplicate-handler") == null
                 && policy.requested("response-producer") == null && !"mark".equalsIgnoreCase(policy.requested("mode"));
+    }
+
+    boolean beginsGlobalTransaction() {
+        return plan.settings().contains("own-transaction=true");
     }
 
     /** Returns the names of the steps that the method lists. */
@@ -438,6 +457,9 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
         } else if (effects() == DeclaredEffects.EXTERNAL && policy.requested("profile") != null
                 && policy.requested("on-unknown") == null && !policy.isLookup()) {
             settings.add("on-unknown=hold"); // the profile "article" would run the method again
+        }
+        if ("article".equalsIgnoreCase(policy.requested("profile")) && policy.requested("final-exceptions") == null) {
+            settings.add("final-exceptions=java.lang.IllegalArgumentException"); // the profile names C++ types
         }
         List<String> all = policy.forEngine(settings);
         return resolver == null ? engine.register(name(), all) : engine.register(name(),

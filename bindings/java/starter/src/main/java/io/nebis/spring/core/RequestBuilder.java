@@ -14,7 +14,9 @@ import io.nebis.spring.caller.Visitor;
 import io.nebis.spring.compat.NoiseNames;
 import io.nebis.spring.compat.RequestIdentity;
 import io.nebis.spring.compat.SafetyRules;
+import io.nebis.spring.json.ArgumentJson;
 import io.nebis.spring.json.ArgumentSubstitutes;
+import io.nebis.spring.key.ArgumentForm;
 import io.nebis.spring.key.ControllerInput;
 import io.nebis.spring.key.ExpressionKey;
 import io.nebis.spring.key.HeaderReader;
@@ -90,6 +92,9 @@ final class RequestBuilder {
     private NoiseNames noiseNames;
     private KeyNoise noise;
     private KeyParts keyParts;
+    /** Null until the application has protobuf messages among its arguments. */
+    private volatile ArgumentForm messageForm;
+    private List<String> keyHeaders = List.of();
     private CallerScope scope;
     private BodyUse bodyUse = BodyUse.NONE;
     private boolean bare;
@@ -153,6 +158,11 @@ final class RequestBuilder {
         return headers.readsMessages();
     }
 
+    /** Returns the headers that the settings name for the key. */
+    List<String> keyHeaders() {
+        return keyHeaders;
+    }
+
     boolean hasOwnKey() {
         return ownKey != null;
     }
@@ -195,6 +205,7 @@ final class RequestBuilder {
         Set<String> names = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
         names.addAll(operation.list("key-from-header"));
         operation.list("key-from-token").stream().limit(1).forEach(names::add);
+        keyHeaders = List.copyOf(names);
         keyInHeader = !names.isEmpty();
         if (keyInHeader && kind == MethodKind.LISTENER && !headers.readsMessages()) {
             throw new IllegalArgumentException("the key is in the header " + names + ", but no parameter has the "
@@ -230,8 +241,8 @@ final class RequestBuilder {
         }
         names.addAll(operation.list("scope-header"));
         names.addAll(operation.list("hash-headers"));
-        if (kind == MethodKind.CONTROLLER) {
-            names.add("X-Request-Id"); // for problem documents
+        if (kind != MethodKind.LISTENER) {
+            names.add("X-Request-Id"); // for problem documents and IdempotentContext
         }
         headerNames = engineComputes ? null : List.copyOf(names);
     }
@@ -260,9 +271,8 @@ final class RequestBuilder {
         Request afterAdvice;
         try {
             afterAdvice = addContent(request, invocation, keyIsContent);
-            if (ownKey != null) {
-                addOwnKey(request, invocation);
-            }
+            String key = ownKey == null ? null : addOwnKey(request, invocation);
+            addMessageFields(request, invocation, key);
         } catch (IOException e) {
             throw misconfigured(invocation, "its arguments cannot be hashed; mark the fields that form a cycle or are "
                     + "not data as transient or @JsonIgnore", e);
@@ -282,16 +292,39 @@ final class RequestBuilder {
         return new Built(request, keyIsContent, keyInHeader || bare && !keyIsContent, visitor);
     }
 
-    private void addOwnKey(Request request, Invocation invocation) {
+    private String addOwnKey(Request request, Invocation invocation) {
         AtomicBoolean hadNoise = new AtomicBoolean();
-        request.key(ownKey.key(invocation, noise.isEmpty() ? keyParts : new KeyParts(shared.argumentJson(), object -> {
+        String key = ownKey.key(invocation, noise.isEmpty() ? keyParts : new KeyParts(shared.argumentJson(), object -> {
             JsonNode before = noiseNames.removeFrom(object.deepCopy());
             JsonNode after = noise.removeFrom(before, object, invocation.arguments());
             hadNoise.compareAndSet(false, !after.equals(before));
             return after;
-        })));
+        }));
+        request.key(key);
         if (hadNoise.get()) {
             request.previousKey(ownKey.key(invocation, keyParts));
+        }
+        return key;
+    }
+
+    /** Equal protobuf messages may have other bytes, unless a broker delivers them again. */
+    private void addMessageFields(Request request, Invocation invocation, String keyOfBytes) throws IOException {
+        ArgumentJson byFields = shared.argumentJson().byMessageFields();
+        if (byFields == null || request.hasReceivedForm() || invocation.owner().kind() == MethodKind.LISTENER) {
+            return;
+        }
+        if (messageForm == null) {
+            messageForm = new ArgumentForm(byFields, parameters, operation.argumentNoise(),
+                    invocation.owner().entryPoint().ownsKeyHeader(), noiseNames::removeFrom);
+        }
+        byte[] json = messageForm.write(invocation.arguments());
+        if (request.hasBody(json)) {
+            return;
+        }
+        request.canonicalArguments(json);
+        String key = hasBusinessKey() && !identity.isSchemePinned() ? messageForm.key(ownKey, invocation) : null;
+        if (key != null && !key.equals(keyOfBytes)) {
+            request.key(key).previousKey(keyOfBytes);
         }
     }
 

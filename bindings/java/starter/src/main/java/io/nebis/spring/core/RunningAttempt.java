@@ -6,12 +6,14 @@ import io.nebis.jni.Header;
 import io.nebis.jni.NativeCall;
 import io.nebis.jni.Response;
 import io.nebis.jni.Result;
+import io.nebis.spring.OutcomeUnknownException;
 import io.nebis.spring.StepFault;
 import io.nebis.spring.effects.Effects;
 import io.nebis.spring.effects.Writes;
 import io.nebis.spring.method.IdempotentMethod;
-import io.nebis.spring.rpc.EntryPoint;
+import io.nebis.spring.method.ReturnTypes;
 import io.nebis.spring.rpc.EntryPoint.ReportedFailure;
+import io.nebis.spring.rpc.LateReply;
 import io.nebis.spring.rules.Facts;
 import io.nebis.spring.rules.Facts.Circumstance;
 import io.nebis.spring.rules.Facts.TransactionEnd;
@@ -131,9 +133,24 @@ final class RunningAttempt implements Execution, AttemptContext {
 
     @Override
     public Object proceed() throws Throwable {
-        Object value = inner != null ? enter(inner) : invocation.target().proceed();
-        return method.entryPoint().awaitReply(invocation.target(), value,
-                () -> effects().ifPresent(Effects::lostSight));
+        return proceed(invocation.target());
+    }
+
+    @Override
+    public Object proceed(MethodInvocation copy) throws Throwable {
+        Object value = null;
+        try {
+            value = inner != null ? enter(inner) : copy.proceed();
+        } catch (Exception failure) {
+            // Seata rolls its transaction back for any exception.
+            if (method.beginsGlobalTransaction() || method.entryPoint().replyDespite(copy, failure) == null) {
+                throw failure;
+            }
+            results.threw(null);
+        }
+        Object reply = method.entryPoint().replyOf(copy, value, () -> effects().ifPresent(Effects::lostSight));
+        // A crash test follows only the request's thread.
+        return reply instanceof LateReply late && method.crashHooks() != null ? late.await() : reply;
     }
 
     @Override
@@ -149,6 +166,9 @@ final class RunningAttempt implements Execution, AttemptContext {
         } catch (Throwable t) {
             finish(failure(t), TransactionEnd.COMMITTED);
             throw t;
+        }
+        if (value instanceof LateReply late) {
+            return finishLater(late, TransactionEnd.COMMITTED);
         }
         if (value != null && method.returnsFuture()) {
             return finishLater((CompletionStage<?>) value);
@@ -174,7 +194,7 @@ final class RunningAttempt implements Execution, AttemptContext {
         if (value instanceof ReportedFailure reported) {
             return isRetryable(reported.cause()) ? failure(reported.cause()) : committedFailure(reported.cause());
         }
-        if (value == EntryPoint.Reply.PENDING) {
+        if (value instanceof LateReply) {
             method.warnings().repliesLate();
             return evident(Circumstance.UNEXAMINED_VALUE, Result.doneNotStored());
         }
@@ -183,7 +203,7 @@ final class RunningAttempt implements Execution, AttemptContext {
 
     @Override
     public boolean maySucceed(Object value) {
-        return value == EntryPoint.Reply.PENDING || !(value instanceof ReportedFailure) && results.maySucceed(value);
+        return value instanceof LateReply || !(value instanceof ReportedFailure) && results.maySucceed(value);
     }
 
     @Override
@@ -213,6 +233,9 @@ final class RunningAttempt implements Execution, AttemptContext {
     public AttemptEnd rolledBack(Object value) {
         if (value instanceof ReportedFailure reported) {
             return failure(reported.cause());
+        }
+        if (value instanceof LateReply) {
+            return failure(new OutcomeUnknownException("the method's transaction has ended before its reply"));
         }
         return giveUpUnlessStarted() ? results.notStarted(value, null)
                 : results.ofUndoneValue(value, TransactionEnd.ATOMIC_ROLLBACK);
@@ -258,6 +281,15 @@ final class RunningAttempt implements Execution, AttemptContext {
     /** The caller's future completes after the record. Cancelling it does not stop the work or end the record. */
     @Override
     public CompletableFuture<Object> finishLater(CompletionStage<?> work) {
+        return finishAfter(work, TransactionEnd.COMMITTED);
+    }
+
+    @Override
+    public LateReply finishLater(LateReply late, TransactionEnd transaction) {
+        return late.recordedBy(work -> finishAfter(work, transaction));
+    }
+
+    private CompletableFuture<Object> finishAfter(CompletionStage<?> work, TransactionEnd transaction) {
         CompletableFuture<Object> answered = new CompletableFuture<>();
         Cleaner.Cleanable closing = Abandoned.CLEANER.register(this, call::close);
         detach();
@@ -272,7 +304,7 @@ final class RunningAttempt implements Execution, AttemptContext {
                     answered.complete(value);
                     return;
                 }
-                call.finish(decide(result).result());
+                call.finish(decide(result.after(transaction)).result());
                 answered.complete(isOwnResult(failure) ? value : method.answers().deliver(call, invocation, failure));
             } catch (Throwable t) {
                 method.answers().protectStatus(t, invocation);
@@ -367,13 +399,17 @@ final class RunningAttempt implements Execution, AttemptContext {
         CurrentAttempt.set(this);
         try {
             results.enteredFrom(outer);
+            invocation.refuseIfExpired(call);
             results.starting();
             CrashHooks hooks = method.crashHooks();
             MethodInvocation replying = method.entryPoint().returningReply(target);
             Object value = method.plan().runInside(this, hooks == null ? replying : hooks.aroundMethod(replying));
             Optional.ofNullable(invocation.stepCall()).ifPresent(StepCall::checkEntities);
             method.reach(StepFault.IN);
-            return value;
+            Class<?> type = method.method().getReturnType();
+            // Other advice expects a value of the method's own type.
+            boolean isReply = value instanceof LateReply || value instanceof ReportedFailure || type == void.class;
+            return isReply ? ReturnTypes.empty(type) : value;
         } catch (Throwable t) {
             results.threw(t);
             throw t;

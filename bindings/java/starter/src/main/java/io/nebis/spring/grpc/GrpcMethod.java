@@ -1,16 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.grpc;
 
+import io.grpc.Context;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServiceDescriptor;
+import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.nebis.spring.IdempotentException;
 import io.nebis.spring.json.Supertypes;
 import io.nebis.spring.rpc.EntryPoint;
+import io.nebis.spring.rpc.LateReply;
 import io.nebis.spring.rpc.ReplyingInvocation;
 import java.lang.reflect.Method;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
@@ -22,7 +26,12 @@ import org.springframework.util.ReflectionUtils;
 public final class GrpcMethod implements EntryPoint {
     private static final int OBSERVER = 1;
 
-    private GrpcMethod() { }
+    private final String fullName;
+    private final AtomicBoolean repliesLate = new AtomicBoolean();
+
+    private GrpcMethod(String fullName) {
+        this.fullName = fullName;
+    }
 
     /** Takes a method that has a StreamObserver. Throws IllegalArgumentException unless it is unary. */
     public static EntryPoint of(Method method, Class<?> targetClass) {
@@ -34,14 +43,18 @@ public final class GrpcMethod implements EntryPoint {
             throw new IllegalArgumentException("a stream has no single reply to replay; annotate a method of another "
                     + "bean that handles one message and returns the result");
         }
-        return new GrpcMethod();
+        return new GrpcMethod(described.getFullMethodName());
     }
 
     /** The generator writes the name in camel case, and appends an underscore to a keyword. */
-    static boolean isImplementedBy(MethodDescriptor<?, ?> described, Method method) {
+    private static boolean isImplementedBy(MethodDescriptor<?, ?> described, Method method) {
         return List.of(method.getParameterTypes()).contains(StreamObserver.class)
                 && Objects.toString(described.getBareMethodName(), "").replace("_", "")
                         .equalsIgnoreCase(method.getName().replace("_", ""));
+    }
+
+    boolean serves(MethodDescriptor<?, ?> called) {
+        return fullName.equals(called.getFullMethodName());
     }
 
     @Override
@@ -54,42 +67,75 @@ public final class GrpcMethod implements EntryPoint {
     public Object serve(MethodInvocation call, MethodInterceptor protectedCall) throws Throwable {
         Object[] arguments = call.getArguments();
         StreamObserver<Object> client = (StreamObserver<Object>) arguments[OBSERVER];
-        HeldReply held = new HeldReply(client);
+        HeldReply held = new HeldReply(client, repliesLate);
         ((ProxyMethodInvocation) call).setArguments(arguments[0], held);
         Object reply;
         try {
             reply = protectedCall.invoke(call);
-        } catch (IdempotentException refusal) {
-            client.onError(GrpcStatuses.of(refusal, held.hasRun()));
-            return null;
-        } catch (Exception failure) {
-            boolean isReplayedStatus = !held.hasRun() && GrpcStatuses.isStatus(failure);
-            if (!isReplayedStatus && !held.hasReported(failure)) {
-                throw failure;
+        } catch (Throwable failure) {
+            Throwable reported = held.reportedFailure();
+            if (failure == reported || failure instanceof IdempotentException
+                    || !held.hasRun() && GrpcStatuses.isStatus(failure)) {
+                send(new ReportedFailure(failure), held, client);
+                return null;
             }
-            client.onError(failure);
+            if (reported != null) {
+                send(new ReportedFailure(reported), held, client); // without Nebis, the client already has it
+            }
+            throw failure;
+        }
+        if (reply instanceof LateReply late) {
+            late.reply().thenAccept(outcome -> send(outcome, held, client));
             return null;
         }
-        if (reply instanceof ReportedFailure failure) {
-            client.onError(failure.cause());
-            return null;
+        send(reply, held, client);
+        if (held.failureAfterReply() != null) {
+            throw held.failureAfterReply();
         }
-        if (reply != null) {
-            client.onNext(reply);
-        }
-        client.onCompleted();
         return null;
     }
 
     @Override
     public MethodInvocation returningReply(MethodInvocation invocation) {
-        HeldReply held = (HeldReply) invocation.getArguments()[OBSERVER];
-        return new ReplyingInvocation(invocation, held::start, nothing -> held.current());
+        HeldReply held = heldBy(invocation);
+        return new ReplyingInvocation(invocation, held::start, nothing -> held.returned());
     }
 
     @Override
-    public Object awaitReply(MethodInvocation call, Object returned, Runnable onOtherThread) {
-        return ((HeldReply) call.getArguments()[OBSERVER]).await(onOtherThread);
+    public boolean isNoReply(Throwable failure) {
+        if (failure instanceof IdempotentException) {
+            return false;
+        }
+        Status.Code code = Status.fromThrowable(failure).getCode();
+        return code == Status.Code.CANCELLED
+                || code == Status.Code.DEADLINE_EXCEEDED && Context.current().isCancelled();
+    }
+
+    @Override
+    public Object replyDespite(MethodInvocation call, Throwable failure) {
+        return heldBy(call).replyDespite(failure);
+    }
+
+    @Override
+    public Object replyOf(MethodInvocation call, Object returned, Runnable onOtherThread) {
+        return heldBy(call).outcome(onOtherThread);
+    }
+
+    private static HeldReply heldBy(MethodInvocation call) {
+        return (HeldReply) call.getArguments()[OBSERVER];
+    }
+
+    private static void send(Object outcome, HeldReply held, StreamObserver<Object> client) {
+        Throwable failure = outcome instanceof ReportedFailure reported ? reported.cause() : null;
+        if (failure == null || failure instanceof HeldReply.NoReply && held.isCompleted()) {
+            if (failure == null && outcome != null) {
+                client.onNext(outcome);
+            }
+            client.onCompleted();
+        } else {
+            client.onError(failure instanceof IdempotentException refusal ? GrpcStatuses.of(refusal, held.hasRun())
+                    : failure);
+        }
     }
 
     /** A service extends a class, or implements an interface, that is nested in the generated one. */

@@ -1,51 +1,103 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.grpc;
 
+import io.grpc.Context;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import io.nebis.spring.rpc.EntryPoint;
-import io.nebis.spring.rpc.ReplyingInvocation;
+import io.nebis.spring.rpc.EntryPoint.ReportedFailure;
+import io.nebis.spring.rpc.LateReply;
+import io.nebis.spring.support.Transactions;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import org.springframework.util.Assert;
 
 /** The observer that a protected method gets. It keeps the reply, and passes all else on to the call's own. */
 final class HeldReply extends ServerCallStreamObserver<Object> {
+    /** The method has ended its call without a message or an error, or has left a cancelled call. */
+    static final class NoReply extends StatusRuntimeException {
+        private static final long serialVersionUID = 1L;
+
+        NoReply(String description) {
+            super(Status.CANCELLED.withDescription(description));
+        }
+    }
+
     /** Empty if a test calls the method with a plain observer. */
     private final Optional<ServerCallStreamObserver<?>> call;
+    private final Context context = Context.current();
+    /** Whether any call of the method has replied from another thread, or after it had returned. */
+    private final AtomicBoolean methodRepliesLate;
     private volatile CompletableFuture<Object> result = new CompletableFuture<>();
     private volatile Object message;
     private volatile Thread methodThread;
     private volatile Thread replyThread;
+    private volatile BooleanSupplier replyIsCommitted = () -> false;
+    private volatile boolean isCompleted;
+    private volatile Throwable failureAfterReply;
 
-    HeldReply(StreamObserver<?> client) {
+    HeldReply(StreamObserver<?> client, AtomicBoolean methodRepliesLate) {
         call = client instanceof ServerCallStreamObserver<?> own ? Optional.of(own) : Optional.empty();
+        this.methodRepliesLate = methodRepliesLate;
     }
 
     /** The method starts. Retry advice may call it more than once. */
     void start() {
         methodThread = Thread.currentThread();
         message = null;
+        isCompleted = false;
         result = new CompletableFuture<>();
+    }
+
+    /**
+     * Returns what the method has replied by the time that it returns. Work that it has passed to another thread may
+     * still take effect after a cancellation, so only a method that is not known to do so ends here.
+     */
+    Object returned() {
+        if (!result.isDone() && !methodRepliesLate.get() && (context.isCancelled() || isCancelled())) {
+            end(new ReportedFailure(new NoReply("the call was cancelled, and the method has not replied")));
+        }
+        return current();
+    }
+
+    Object outcome(Runnable onOtherThread) {
+        Object outcome = current();
+        if (outcome instanceof LateReply || hasRun() && replyThread != methodThread) {
+            methodRepliesLate.compareAndSet(false, hasRun());
+            onOtherThread.run();
+        }
+        return outcome;
     }
 
     boolean hasRun() {
         return methodThread != null;
     }
 
-    boolean hasReported(Throwable failure) {
-        return current() instanceof EntryPoint.ReportedFailure reported && reported.cause() == failure;
+    /** Returns whether the method has called {@code onCompleted}. */
+    boolean isCompleted() {
+        return isCompleted;
     }
 
-    Object current() {
-        return result.getNow(EntryPoint.Reply.PENDING);
+    /** Returns null unless the method has ended its call with this error. */
+    Throwable reportedFailure() {
+        return current() instanceof ReportedFailure reported ? reported.cause() : null;
     }
 
-    Object await(Runnable onOtherThread) {
-        if (!result.isDone() || replyThread != methodThread && hasRun()) {
-            onOtherThread.run();
+    /** Returns the message that the method has sent, unless the exception may have undone its work. */
+    Object replyDespite(Throwable failure) {
+        if (!isCompleted || message == null || !replyIsCommitted.getAsBoolean()) {
+            return null;
         }
-        return ReplyingInvocation.await(result);
+        failureAfterReply = failure;
+        return message;
+    }
+
+    /** Returns null unless {@link #replyDespite} has returned a message. */
+    Throwable failureAfterReply() {
+        return failureAfterReply;
     }
 
     @Override
@@ -56,12 +108,16 @@ final class HeldReply extends ServerCallStreamObserver<Object> {
 
     @Override
     public void onError(Throwable failure) {
-        end(new EntryPoint.ReportedFailure(failure));
+        end(new ReportedFailure(failure));
     }
 
     @Override
     public void onCompleted() {
-        end(message);
+        if (!result.isDone()) {
+            replyIsCommitted = Transactions.watchCommit();
+            isCompleted = true;
+        }
+        end(message != null ? message : new ReportedFailure(new NoReply("the method has sent no message")));
     }
 
     @Override
@@ -109,8 +165,17 @@ final class HeldReply extends ServerCallStreamObserver<Object> {
         // A unary call has no further messages.
     }
 
+    private Object current() {
+        return result.getNow(new LateReply(result));
+    }
+
     private void end(Object outcome) {
-        replyThread = Thread.currentThread();
-        result.complete(outcome);
+        if (hasRun() && Thread.currentThread() != methodThread) {
+            methodRepliesLate.set(true);
+        }
+        if (!result.isDone()) {
+            replyThread = Thread.currentThread();
+            result.complete(outcome);
+        }
     }
 }

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.grpc;
 
+import io.grpc.Context;
 import io.grpc.ForwardingServerCall;
 import io.grpc.ForwardingServerCallListener;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
@@ -11,7 +13,10 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.nebis.jni.Header;
 import io.nebis.spring.IdempotentException;
+import io.nebis.spring.rpc.EntryPoint;
+import io.nebis.spring.rpc.RpcCall;
 import io.nebis.spring.rpc.RpcRequest;
+import java.lang.reflect.Method;
 import java.util.List;
 import org.springframework.core.Ordered;
 
@@ -26,8 +31,7 @@ final class MetadataInterceptor implements ServerInterceptor, Ordered {
                 .filter(name -> !isStream || !"idempotency-key".equals(name))
                 .flatMap(name -> GrpcStatuses.valuesOf(metadata, name).stream().map(value -> new Header(name, value)))
                 .toList();
-        RpcRequest request = new RpcRequest(headers,
-                (method, targetClass) -> GrpcMethod.isImplementedBy(call.getMethodDescriptor(), method));
+        RpcRequest request = new RpcRequest(new GrpcCall(headers, call.getMethodDescriptor(), Context.current()));
         ServerCall<Q, A> answering = new AnsweringCall<>(call, request);
         return new ForwardingServerCallListener.SimpleForwardingServerCallListener<>(
                 next.startCall(answering, metadata)) {
@@ -58,6 +62,18 @@ final class MetadataInterceptor implements ServerInterceptor, Ordered {
     @Override
     public int getOrder() {
         return Ordered.LOWEST_PRECEDENCE;
+    }
+
+    private record GrpcCall(List<Header> headers, MethodDescriptor<?, ?> called, Context context) implements RpcCall {
+        @Override
+        public boolean isMadeTo(Method method, Class<?> targetClass, EntryPoint entryPoint) {
+            return entryPoint instanceof GrpcMethod unary && unary.serves(called);
+        }
+
+        @Override
+        public boolean isCancelled() {
+            return context.isCancelled();
+        }
     }
 
     private static final class AnsweringCall<Q, A> extends ForwardingServerCall.SimpleForwardingServerCall<Q, A> {

@@ -20,6 +20,7 @@ import io.nebis.spring.jdbc.RecordState.Refused;
 import io.nebis.spring.jdbc.RecordState.Separate;
 import io.nebis.spring.jdbc.RecordState.Unwritten;
 import io.nebis.spring.jdbc.RecordState.Written;
+import io.nebis.spring.rpc.LateReply;
 import io.nebis.spring.rules.Decision.Action;
 import io.nebis.spring.rules.Facts.Circumstance;
 import io.nebis.spring.rules.Facts.TransactionEnd;
@@ -169,10 +170,29 @@ final class AtomicAttempt {
             }
             throw failure;
         }
+        if (value instanceof LateReply && awaitsReply(status)) {
+            return value;
+        }
         finishRecord(status, () -> execution.maySucceed(value),
                 () -> execution.returned(value).with(Circumstance.COMMITS_WITH_RECORD, true));
         returned = () -> value;
         return value;
+    }
+
+    /** A transaction that keeps no write proves nothing about the work, so the reply finishes the record. */
+    private boolean awaitsReply(TransactionStatus status) {
+        if (declared && !status.isRollbackOnly()) {
+            DeferredWrites.flush();
+        }
+        if (state instanceof Separate) {
+            return true;
+        }
+        boolean keepsNoWrite = declared && (status.isRollbackOnly() || resolvedWrites() == Writes.NONE);
+        if (claim != null || !keepsNoWrite || leaveTransaction() != null) {
+            return false;
+        }
+        finishSeparately();
+        return true;
     }
 
     /** A retry after a rollback or a crash must not repeat what another transaction of the method has committed. */

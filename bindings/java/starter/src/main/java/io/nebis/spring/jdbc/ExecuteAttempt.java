@@ -8,6 +8,7 @@ import io.nebis.spring.effects.DeclaredEffects;
 import io.nebis.spring.effects.Effects;
 import io.nebis.spring.effects.GlobalWrites;
 import io.nebis.spring.effects.Writes;
+import io.nebis.spring.rpc.LateReply;
 import io.nebis.spring.rules.AttemptRules;
 import io.nebis.spring.rules.Facts.TransactionEnd;
 import java.util.concurrent.CompletionException;
@@ -113,6 +114,9 @@ final class ExecuteAttempt {
 
     /** Returns what the caller gets. */
     Object endWithValue(Object value) {
+        if (value instanceof LateReply late) {
+            return endWithLateReply(late);
+        }
         if (watch != null && watch.ending() != Ending.COMMITTED) {
             execution.effects().filter(effects -> effects.writes() == Writes.POSSIBLE)
                     .ifPresent(Effects::resolveDoubts);
@@ -131,6 +135,22 @@ final class ExecuteAttempt {
         AttemptEnd end = execution.returnedToFinish(value);
         finish(end, end);
         return value;
+    }
+
+    /** The record cannot wait for both a reply and a caller's transaction, so the thread then waits for the former. */
+    private Object endWithLateReply(LateReply late) {
+        if (watch == null || watch.ending() != null) {
+            return execution.finishLater(late, watch == null ? TransactionEnd.COMMITTED
+                    : transactionEnd(watch.ending(), execution.method().effects().isDeclared()));
+        }
+        Object reply;
+        try {
+            reply = late.await();
+        } catch (RuntimeException overdue) {
+            endWithFailure(overdue);
+            throw overdue;
+        }
+        return endWithValue(reply);
     }
 
     private void leaveCallersTransaction() {
@@ -214,12 +234,17 @@ final class ExecuteAttempt {
 
     private void finishAfterTransaction(AttemptEnd ifCommitted, AttemptEnd otherwise, boolean isOwn) {
         watch.whenEnded(ending -> {
-            TransactionEnd end = ranBefore && ending == Ending.ROLLED_BACK ? TransactionEnd.UNDECIDED
-                    : AttemptRules.transactionEnd(ending, isOwn, succeedsWithoutWrites);
-            if (end != TransactionEnd.COMMITTED) {
-                execution.effects().ifPresent(Effects::joinedTransactionRollsBack);
-            }
+            TransactionEnd end = transactionEnd(ending, isOwn);
             execution.finish(end == TransactionEnd.COMMITTED ? ifCommitted : otherwise, end);
         });
+    }
+
+    private TransactionEnd transactionEnd(Ending ending, boolean isOwn) {
+        TransactionEnd end = ranBefore && ending == Ending.ROLLED_BACK ? TransactionEnd.UNDECIDED
+                : AttemptRules.transactionEnd(ending, isOwn, succeedsWithoutWrites);
+        if (end != TransactionEnd.COMMITTED) {
+            execution.effects().ifPresent(Effects::joinedTransactionRollsBack);
+        }
+        return end;
     }
 }

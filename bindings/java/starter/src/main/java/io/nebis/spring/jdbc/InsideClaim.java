@@ -59,7 +59,7 @@ final class InsideClaim {
             MethodInvocation copy = execution.copyOfInvocation();
             repeatable = copy != null;
             try {
-                Object value = repeatable ? copy.proceed() : execution.proceed();
+                Object value = repeatable ? execution.proceed(copy) : execution.proceed();
                 if (!restarts) {
                     return value;
                 }

@@ -9,6 +9,7 @@ import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.util.ByteArrayBuilder;
+import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -40,6 +41,7 @@ import java.lang.reflect.Proxy;
 import java.util.EventObject;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.springframework.context.ApplicationEvent;
 import org.springframework.context.PayloadApplicationEvent;
@@ -59,6 +61,24 @@ public final class ArgumentJson {
                     SerializationFeature.FLUSH_AFTER_WRITE_VALUE)
             .build();
 
+    private final boolean readsMessageFields;
+    /** Null until a protobuf message has been written as bytes. */
+    private volatile ArgumentJson byMessageFields;
+
+    /** Creates a writer that takes the bytes of a protobuf message, as release 0.7.0 did. */
+    public ArgumentJson() {
+        this(false);
+    }
+
+    private ArgumentJson(boolean readsMessageFields) {
+        this.readsMessageFields = readsMessageFields;
+    }
+
+    /** Returns the writer that takes the fields of a protobuf message. It is null until this one has met a message. */
+    public ArgumentJson byMessageFields() {
+        return byMessageFields;
+    }
+
     /** Returns a JSON object of the arguments by name. One that is not hashed is written as null. */
     public byte[] write(String[] names, boolean[] hashed, Object[] arguments) throws IOException {
         try (ByteArrayBuilder bytes = new ByteArrayBuilder(256)) {
@@ -72,6 +92,13 @@ public final class ArgumentJson {
             }
             return bytes.toByteArray();
         }
+    }
+
+    /** Returns the arguments without the members that the function removes from them. */
+    public byte[] rewrite(byte[] arguments, Consumer<JsonNode> change) throws IOException {
+        JsonNode tree = mapper.reader().with(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS).readTree(arguments);
+        change.accept(tree);
+        return mapper.writeValueAsBytes(tree);
     }
 
     /** Returns a copy of a value as JSON. Throws IllegalArgumentException if it cannot be written. */
@@ -113,6 +140,13 @@ public final class ArgumentJson {
         public Object findSerializer(Annotated annotated) {
             if (annotated instanceof AnnotatedMethod getter && getter.getDeclaringClass() == EventObject.class) {
                 return ArgumentSubstitutes.serializer(EventSources::payloadOf);
+            }
+            if (annotated instanceof AnnotatedClass
+                    && Supertypes.of(annotated.getRawType()).containsKey("com.google.protobuf.Message")) {
+                if (readsMessageFields) {
+                    return ArgumentSubstitutes.serializer(ProtobufFields::of);
+                }
+                byMessageFields = byMessageFields == null ? new ArgumentJson(true) : byMessageFields;
             }
             return annotated instanceof AnnotatedClass
                     ? ArgumentSubstitutes.find(annotated.getRawType(), mapper) : null;

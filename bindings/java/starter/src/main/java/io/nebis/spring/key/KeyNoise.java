@@ -67,7 +67,7 @@ public final class KeyNoise {
         }
     }
 
-    private static void remove(JsonNode node, JsonPointer pointer) {
+    static void remove(JsonNode node, JsonPointer pointer) {
         for (String name : selected(node, pointer)) {
             if (!pointer.tail().matches()) {
                 remove(child(node, name), pointer.tail());

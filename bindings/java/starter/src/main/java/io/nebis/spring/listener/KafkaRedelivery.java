@@ -151,9 +151,12 @@ final class KafkaRedelivery extends ContainerSetup {
             if (FOR_BOTH.contains(call.getMethod().getName())) {
                 AopUtils.invokeJoinpointUsingReflection(keep, call.getMethod(), call.getArguments());
             }
-            boolean kept = Arrays.stream(call.getArguments()).anyMatch(argument -> argument instanceof Throwable failure
-                    && subscriptions.redeliveryOf(failure) != Redelivery.ERROR_HANDLER);
-            return AopUtils.invokeJoinpointUsingReflection(kept ? keep : others, call.getMethod(), call.getArguments());
+            Optional<Throwable> kept = Arrays.stream(call.getArguments()).filter(Throwable.class::isInstance)
+                    .map(Throwable.class::cast)
+                    .filter(failure -> subscriptions.redeliveryOf(failure) != Redelivery.ERROR_HANDLER).findFirst();
+            kept.ifPresent(subscriptions::repeatsListenerAfter);
+            return AopUtils.invokeJoinpointUsingReflection(kept.isPresent() ? keep : others, call.getMethod(),
+                    call.getArguments());
         });
         return type.cast(proxy.getProxy(type.getClassLoader()));
     }

@@ -117,6 +117,8 @@ final class RabbitRedelivery extends ContainerSetup implements BeanPostProcessor
             Delivery current = received == null ? null
                     : new RabbitDelivery(received, messages(delivery).get(0), channel(delivery), repeated);
             Delivery.CURRENT.set(current);
+            MessageWait.PAUSE.set(answer -> subscriptions.redeliveryOf(answer) == Redelivery.WAIT
+                    && waitForRetry(delivery, answer));
             RuntimeException failure = null;
             try {
                 ((ProxyMethodInvocation) delivery).invocableClone().proceed();
@@ -124,6 +126,7 @@ final class RabbitRedelivery extends ContainerSetup implements BeanPostProcessor
                 failure = e;
             } finally {
                 Delivery.CURRENT.remove();
+                MessageWait.PAUSE.remove();
             }
             failure = current != null && current.kept() != null ? current.kept() : failure;
             if (failure == null) {
@@ -132,6 +135,9 @@ final class RabbitRedelivery extends ContainerSetup implements BeanPostProcessor
             if (failure instanceof KeptMessage kept && kept.isParked() || parksHeldMessages(delivery, failure)) {
                 SkippedListener.DELIVERY.get().set(true);
                 return null;
+            }
+            if (subscriptions.redeliveryOf(failure) != Redelivery.ERROR_HANDLER) {
+                subscriptions.repeatsListenerAfter(failure);
             }
             if (received != null && received.resent() || !waitForRetry(delivery, failure)) {
                 toRequeue.set(failure);

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
@@ -147,12 +148,18 @@ final class RocketMqRedelivery extends ContainerSetup implements BeanPostProcess
         } finally {
             CurrentMessage.MESSAGE.remove();
             Delivery.CURRENT.remove();
+            MessageWait.PAUSE.remove();
             kept.remove();
         }
     }
 
     private boolean handle(MessageExt message, Predicate<List<MessageExt>> listener, Predicate<Long> pause) {
-        boolean warned = false;
+        AtomicBoolean warned = new AtomicBoolean();
+        MessageWait.PAUSE.set(answer -> {
+            warnOfHold(message, answer, warned);
+            return subscriptions.redeliveryOf(answer) != Redelivery.ERROR_HANDLER
+                    && pause.test(Redelivery.PAUSE_MILLIS);
+        });
         while (true) {
             kept.remove();
             boolean handled = listener.test(List.of(message));
@@ -165,15 +172,21 @@ final class RocketMqRedelivery extends ContainerSetup implements BeanPostProcess
                     return true;
                 }
                 millis = Delivery.CURRENT.get().kept().getRetryAfterMillis();
-            } else if (!warned && subscriptions.redeliveryOf(kept.get()) == Redelivery.HOLD) {
-                warned = true;
-                LOG.warn("The message at offset " + message.getQueueOffset() + " of " + message.getTopic()
-                        + " has an unknown outcome. It occupies a consumer thread until you settle its "
-                        + "record on the dashboard.");
+            } else {
+                warnOfHold(message, kept.get(), warned);
+                subscriptions.repeatsListenerAfter(kept.get());
             }
             if (!pause.test(millis)) {
                 return false;
             }
+        }
+    }
+
+    private void warnOfHold(MessageExt message, Throwable failure, AtomicBoolean warned) {
+        if (subscriptions.redeliveryOf(failure) == Redelivery.HOLD && !warned.getAndSet(true)) {
+            LOG.warn("The message at offset " + message.getQueueOffset() + " of " + message.getTopic()
+                    + " has an unknown outcome. It occupies a consumer thread until you settle its record on the "
+                    + "dashboard.");
         }
     }
 

@@ -6,7 +6,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongConsumer;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.ApplicationContext;
@@ -17,6 +20,7 @@ import org.springframework.util.ClassUtils;
 
 /** Connects the protected listener methods to the containers that call them, and runs their background threads. */
 public final class Subscriptions implements SmartLifecycle, ApplicationListener<ContextClosedEvent> {
+    private static final Log LOG = LogFactory.getLog(Subscriptions.class);
     /** Starts before the containers. Stops after them, and before the engine drains. */
     private static final int PHASE = 2048;
 
@@ -28,6 +32,7 @@ public final class Subscriptions implements SmartLifecycle, ApplicationListener<
     private final List<ListenerMethod> methods = new CopyOnWriteArrayList<>();
     private final List<Subscription> all = new CopyOnWriteArrayList<>();
     private final List<Runnable> beforeClose = new CopyOnWriteArrayList<>();
+    private final AtomicBoolean warnedOfRepeat = new AtomicBoolean();
     private volatile boolean running;
     private volatile boolean closing;
 
@@ -61,6 +66,15 @@ public final class Subscriptions implements SmartLifecycle, ApplicationListener<
 
     Redelivery redeliveryOf(Throwable failure) {
         return Redelivery.of(failure, onUnknown);
+    }
+
+    /** The listener is about to be called again for this failure. Warns once if it is not protected itself. */
+    void repeatsListenerAfter(Throwable failure) {
+        if (!KeptMessage.causes(failure) && !warnedOfRepeat.getAndSet(true)) {
+            LOG.warn("A listener gets its message again, because a protected method has no answer yet. What the "
+                    + "listener does outside that method is repeated. Put @Idempotent on a listener of single "
+                    + "messages.");
+        }
     }
 
     /** Containers interrupt a method after a few seconds, which makes its outcome unknown. This gives them longer. */

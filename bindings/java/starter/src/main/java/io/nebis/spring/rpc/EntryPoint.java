@@ -15,9 +15,6 @@ public interface EntryPoint {
     /** A failure that the method has sent in place of its reply. It has not thrown, so its transaction commits. */
     record ReportedFailure(Throwable cause) { }
 
-    /** The result of a method that has returned before it has replied. */
-    enum Reply { PENDING }
-
     /** Returns whether the transport's clients retry by themselves, so that a duplicate should wait for the value. */
     default boolean isRemote() {
         return this != NONE;
@@ -33,17 +30,27 @@ public interface EntryPoint {
         return protectedCall.invoke(call);
     }
 
-    /** Returns an invocation of the method itself whose value is the reply, a failure or {@link Reply#PENDING}. */
+    /** Returns an invocation of the method itself whose value is the reply, a failure or a {@link LateReply}. */
     default MethodInvocation returningReply(MethodInvocation method) {
         return method;
     }
 
+    /** Returns whether a failure says only that the call has ended without a reply, as when it is cancelled. */
+    default boolean isNoReply(Throwable failure) {
+        return false;
+    }
+
+    /** Returns the reply that stands although the method or its advice has thrown since, or null. */
+    default Object replyDespite(MethodInvocation call, Throwable failure) {
+        return null;
+    }
+
     /**
-     * Returns the reply or the reported failure, once the method's advice has ended.
+     * Returns the reply, the reported failure or a {@link LateReply}, once the method's advice has ended.
      *
      * @param onOtherThread runs if the reply comes from another thread
      */
-    default Object awaitReply(MethodInvocation call, Object returned, Runnable onOtherThread) {
+    default Object replyOf(MethodInvocation call, Object returned, Runnable onOtherThread) {
         return returned;
     }
 }

@@ -2,37 +2,46 @@
 package io.nebis.spring.rpc;
 
 import io.nebis.jni.Header;
+import io.nebis.jni.NativeRules;
 import io.nebis.jni.Sender;
+import io.nebis.spring.IdempotentException;
+import io.nebis.spring.web.ControllerExchange;
 import io.nebis.spring.web.CurrentRequest;
 import io.nebis.spring.web.InboundRequest;
 import java.lang.reflect.Method;
+import java.security.Principal;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
-import java.util.function.BiPredicate;
 import java.util.function.Supplier;
 
-/** A remote procedure call that a server is handling. Its metadata or attachments count as headers. */
+/**
+ * A remote procedure call that a server is handling. Its metadata or attachments count as headers. A call within one
+ * JVM inherits the request that makes it, and its own headers override that request's.
+ */
 public final class RpcRequest implements InboundRequest {
+    private final RpcCall call;
     private final List<Header> headers;
-    private final BiPredicate<Method, Class<?>> isCalledMethod;
     private final Map<String, String> responseHeaders = new ConcurrentHashMap<>();
     private final Map<Object, Object> notes = new ConcurrentHashMap<>();
+    private final Set<String> keyHeaders = ConcurrentHashMap.newKeySet();
+    private volatile InboundRequest outer = NONE;
     private volatile Method answering;
 
-    /** The predicate recognizes the method that the client has called, in its bean's class. */
-    public RpcRequest(List<Header> headers, BiPredicate<Method, Class<?>> isCalledMethod) {
-        this.headers = headers;
-        this.isCalledMethod = isCalledMethod;
+    public RpcRequest(RpcCall call) {
+        this.call = call;
+        headers = call.headers();
     }
 
-    /** Runs the work as part of this request. A call within one JVM stays part of the request that makes it. */
+    /** Runs the work as part of this request. */
     public <T> T run(Supplier<T> work) {
-        if (CurrentRequest.get() != NONE) {
+        if (CurrentRequest.get() == this) {
             return work.get();
         }
+        outer = CurrentRequest.get();
         InboundRequest previous = CurrentRequest.bind(this);
         try {
             return work.get();
@@ -41,9 +50,14 @@ public final class RpcRequest implements InboundRequest {
         }
     }
 
-    /** Is told of each protected method that the request reaches. */
-    public void reached(Method method, Class<?> targetClass) {
-        if (answering == null && isCalledMethod.test(method, targetClass)) {
+    public RpcCall call() {
+        return call;
+    }
+
+    /** Is told of each protected method that the request reaches, and of the headers that hold its key. */
+    public void reached(Method method, Class<?> targetClass, EntryPoint entryPoint, List<String> namesOfKey) {
+        namesOfKey.forEach(name -> keyHeaders.add(name.toLowerCase(Locale.ROOT)));
+        if (answering == null && call.isMadeTo(method, targetClass, entryPoint)) {
             answering = method;
         }
     }
@@ -58,6 +72,11 @@ public final class RpcRequest implements InboundRequest {
         return answering != null;
     }
 
+    /** Returns the call's own headers that hold a key. */
+    public List<Header> keys() {
+        return headers.stream().filter(header -> isKey(header.name())).toList();
+    }
+
     /** Returns the headers for the response, with names in lower case. */
     public Map<String, String> responseHeaders() {
         return responseHeaders;
@@ -67,31 +86,87 @@ public final class RpcRequest implements InboundRequest {
     public void headers(List<String> names, BiConsumer<String, String> visitor) {
         if (names == null) {
             headers.forEach(header -> visitor.accept(header.name(), header.value()));
-            return;
+        } else {
+            names.forEach(name -> headers.stream().filter(header -> name.equalsIgnoreCase(header.name()))
+                    .forEach(header -> visitor.accept(name, header.value())));
         }
-        for (String name : names) {
-            headers.stream().filter(header -> name.equalsIgnoreCase(header.name()))
-                    .forEach(header -> visitor.accept(name, header.value()));
-        }
+        outer.headers(names, (name, value) -> {
+            if (headers.stream().noneMatch(own -> name.equalsIgnoreCase(own.name()))) {
+                visitor.accept(name, value);
+            }
+        });
     }
 
+    /** The rules for an HTTP sender would also compare the transport's own headers, which differ between retries. */
     @Override
     public Sender sender() {
-        return new Sender(headers, null, null, null);
+        Sender inherited = outer.sender();
+        return inherited == null ? new Sender(headers, null, null, null)
+                : inherited.overriddenBy(headers.stream().filter(one -> NativeRules.namesCaller(one.name())).toList());
     }
 
     @Override
     public boolean isServiceCall() {
-        return true;
+        return outer == NONE || outer.isServiceCall();
     }
 
+    /** The calls of one request share their notes, unless they are for another caller or have another key. */
     @Override
+    @SuppressWarnings("unchecked") // only this method makes entries with such a key
     public Map<Object, Object> notes() {
-        return notes;
+        if (outer.notes() == null) {
+            return notes;
+        }
+        List<Header> identity = headers.stream()
+                .filter(one -> (isKey(one.name()) || NativeRules.namesCaller(one.name())) && !isInherited(one))
+                .toList();
+        return identity.isEmpty() ? outer.notes() : (Map<Object, Object>) outer.notes()
+                .computeIfAbsent(List.of(RpcRequest.class, Set.copyOf(identity)), unused -> notes);
     }
 
     @Override
     public void setHeader(String name, String value) {
         responseHeaders.put(name.toLowerCase(Locale.ROOT), value);
+    }
+
+    @Override
+    public Principal user() {
+        return outer.user();
+    }
+
+    @Override
+    public String remoteUser() {
+        return outer.remoteUser();
+    }
+
+    @Override
+    public Object exchange() {
+        return outer.exchange();
+    }
+
+    @Override
+    public ControllerExchange controller(Method method) {
+        return outer.controller(method);
+    }
+
+    @Override
+    public void protectStatus(IdempotentException refusal) {
+        outer.protectStatus(refusal);
+    }
+
+    @Override
+    public boolean isBoundToThread() {
+        return outer.isBoundToThread();
+    }
+
+    private boolean isKey(String name) {
+        String lower = name.toLowerCase(Locale.ROOT);
+        return "idempotency-key".equals(lower) || keyHeaders.contains(lower);
+    }
+
+    private boolean isInherited(Header own) {
+        Set<String> values = ConcurrentHashMap.newKeySet();
+        outer.headers(List.of(own.name()), (name, value) -> values.add(value));
+        return values.contains(own.value());
     }
 }

@@ -39,6 +39,10 @@ public record AttemptRules(boolean retriesStepsByStatus, boolean freesWithoutEff
             return new Decision(evidentOutcome(facts), Reason.EVIDENT);
         }
         Decision known = judge(facts, writes);
+        if (facts.has(Circumstance.NO_REPLY) && facts.declaration() == Declaration.NONE
+                && (known.action() == Action.STORE || known.action() == Action.REPORT_COMMIT)) {
+            known = new Decision(Action.REPORT_COMMIT_TO_RETRIES, Certainty.DONE, known.reason());
+        }
         boolean isListed = known.reason() == Reason.DECLARATION && facts.has(Circumstance.LISTED);
         Decision told = isListed ? new Decision(known.action(), Certainty.UNLISTED, known.reason()) : known;
         if (facts.has(Circumstance.GLOBAL_ROLLBACK)) {

@@ -115,6 +115,8 @@ public record Facts(Contract contract, Exit exit, Declaration declaration, Trans
         EXPLAINED,
         /** The exception is a library's, and the application has given it no meaning. See {@code Bugs}. */
         BUG,
+        /** The call has ended without a reply, as when it is cancelled. That is no answer to the request. */
+        NO_REPLY,
         /** Database work has failed in a way that says nothing about the request, such as a lock time-out. */
         TRANSIENT_DATABASE_FAILURE
     }

@@ -9,6 +9,7 @@ import io.nebis.spring.core.AttemptEnd;
 import io.nebis.spring.core.DecidedEnd;
 import io.nebis.spring.core.Execution;
 import io.nebis.spring.effects.Writes;
+import io.nebis.spring.rpc.LateReply;
 import io.nebis.spring.rules.Decision.Action;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -47,6 +48,9 @@ final class JoinedTransaction {
         Object value = null;
         try {
             value = execution.proceed();
+            if (value instanceof LateReply late) {
+                value = late.await(); // the result is written in the caller's transaction, which only this thread has
+            }
             if (execution.giveUpUnlessStarted()) {
                 attempt.end(Ending.ROLLED_BACK, null, null);
                 return value;

@@ -26,6 +26,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -124,6 +126,28 @@ class RabbitListenerTest extends BrokerCases {
         @RabbitListener(queues = "${destination}")
         public void on(String message) {
             service.pay(message);
+        }
+    }
+
+    static class Payments {
+        @Autowired
+        Effects effects;
+
+        @Idempotent(bizType = "consume", keyExpression = "#p0")
+        public void pay(String order) {
+            effects.handle(order);
+        }
+    }
+
+    static class BooksFees {
+        final List<String> fees = new CopyOnWriteArrayList<>();
+        @Autowired
+        Payments payments;
+
+        @RabbitListener(queues = "${destination}")
+        public void on(String message) {
+            fees.add(message);
+            payments.pay(message);
         }
     }
 
@@ -303,6 +327,21 @@ class RabbitListenerTest extends BrokerCases {
             awaitAnswers(context, "outcome_unknown", 2);
         }
         await().atMost(PATIENCE).until(() -> remaining() == 1);
+    }
+
+    @Test
+    void aDuplicateWaitsInTheServiceAndDoesNotRepeatItsListener() {
+        try (var context = start(with(BooksFees.class).sources(Payments.class))) {
+            CompletableFuture<Void> finish = new CompletableFuture<>();
+            effects.nextRun.put("a", finish::join);
+            new Thread(() -> context.getBean(Payments.class).pay("a")).start();
+            await().atMost(PATIENCE).until(effects.nextRun::isEmpty);
+            send("a", "b");
+            awaitAnswers(context, "in_progress", 3);
+            finish.complete(null);
+            awaitDone("a", "b");
+            assertThat(context.getBean(BooksFees.class).fees).containsExactly("a", "b");
+        }
     }
 
     @Test

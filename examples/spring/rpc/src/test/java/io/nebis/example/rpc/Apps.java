@@ -16,6 +16,7 @@ import org.apache.dubbo.config.ApplicationConfig;
 import org.apache.dubbo.config.ReferenceConfig;
 import org.apache.dubbo.rpc.model.ApplicationModel;
 import org.apache.dubbo.rpc.model.FrameworkModel;
+import org.apache.dubbo.rpc.model.ModuleModel;
 import org.springframework.boot.Banner;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -41,6 +42,10 @@ final class Apps {
     @EnableAutoConfiguration
     @Import(Ledger.class)
     static class Defaults { }
+
+    static {
+        System.setProperty("dubbo.service.shutdown.wait", "500");
+    }
 
     private Apps() { }
 
@@ -80,6 +85,16 @@ final class Apps {
 
     static long effects(ConfigurableApplicationContext app, String orderId) {
         return number(app, "SELECT count(*) FROM rpc_effects WHERE order_id = ?", orderId);
+    }
+
+    /** Returns a Dubbo consumer that calls a service of this application within the JVM. */
+    static <T> T localConsumer(ConfigurableApplicationContext app, Class<T> type) {
+        ReferenceConfig<T> reference = new ReferenceConfig<>(app.getBean(ModuleModel.class));
+        reference.setInterface(type);
+        reference.setScope("local");
+        reference.setTimeout((int) PATIENCE.toMillis());
+        reference.setRetries(0);
+        return reference.get();
     }
 
     /** Returns a Dubbo consumer with its own connections. */

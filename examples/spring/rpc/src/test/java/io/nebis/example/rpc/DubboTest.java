@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.nebis.example.rpc.stock.StockApi;
 import io.nebis.example.rpc.stock.StockService;
+import io.nebis.jni.NativeEngine;
 import io.nebis.spring.Idempotent;
 import io.nebis.spring.test.AutoConfigureCrashTest;
 import io.nebis.spring.test.CrashReport;
@@ -123,7 +124,8 @@ class DubboTest {
     @Test
     void aRetryThatCrossesAChangeOfDefaultsRunsOnce() {
         List<Class<?>> beans = List.of(Exported.class, ByContent.class);
-        StockApi older = consumer(provide("dubbo", beans, "nebis.idempotent.defaults=0.6"));
+        String olderUrl = provide("dubbo", beans, "nebis.idempotent.defaults=0.6");
+        StockApi older = consumer(olderUrl);
         StockApi newer = consumer(provide("dubbo", beans));
 
         String first = deductFor("a", older, order);
@@ -132,7 +134,11 @@ class DubboTest {
         assertThatThrownBy(() -> deductFor("b", newer, order)).hasMessageContaining("other-credential");
 
         deductFor("a", newer, order + "-new");
-        catchThrowable(() -> deductFor("a", older, order + "-new"));
+        // The older instance finds its key reserved, and waits until the consumer's timeout.
+        StockApi impatient = Apps.consumer(consumers, StockApi.class, olderUrl, Duration.ofSeconds(2), 0);
+        catchThrowable(() -> deductFor("a", impatient, order + "-new"));
+        await().atMost(Apps.PATIENCE).untilAsserted(() -> assertThat(providers.get(0).getBean(NativeEngine.class)
+                .metrics()).containsPattern("operation=\"dubbo\",outcome=\"unavailable\"} [1-9]"));
         assertThat(Apps.effects(providers.get(0), order + "-new")).isOne();
 
         // A call without a sender is stored as release 0.6.0 stored every Dubbo call.

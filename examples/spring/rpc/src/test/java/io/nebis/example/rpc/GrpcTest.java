@@ -258,8 +258,7 @@ class GrpcTest {
                         new Thread(() -> server.write(request, reply)).start();
                     }
                 });
-        assertThat(server.debit(order, 5)).isNotEmpty();
-        assertThat(server.failure(order, 5)).isEqualTo("ALREADY_EXISTS done-not-stored");
+        assertThat(server.debit(order, 5)).isNotEmpty().isEqualTo(server.debit(order, 5));
         assertThat(Apps.effects(server.app, order)).isOne();
     }
 

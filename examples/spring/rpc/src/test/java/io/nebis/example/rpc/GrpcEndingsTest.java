@@ -1,0 +1,188 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.example.rpc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.grpc.Context;
+import io.grpc.Status;
+import io.nebis.example.rpc.calls.KeysGrpc;
+import io.nebis.example.rpc.calls.Note;
+import io.nebis.spring.IdempotentContext;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What a retry gets after a gRPC call that has ended without a reply, or has replied late. */
+@Tag("rpc")
+class GrpcEndingsTest {
+    /** Its methods never reply late. */
+    private static GrpcServer direct;
+    private static GrpcServer late;
+
+    private final Note note = Note.newBuilder().setOrder(UUID.randomUUID().toString()).build();
+    private final CompletableFuture<Void> entered = new CompletableFuture<>();
+
+    @BeforeAll
+    static void start() {
+        direct = new GrpcServer(List.of(), List.of(SceneService.class, SceneService.Failing.class));
+        late = new GrpcServer(List.of(), List.of(SceneService.class, SceneService.Failing.class));
+    }
+
+    @AfterAll
+    static void stop() {
+        direct.close();
+        late.close();
+    }
+
+    private void sendAndCancel(GrpcServer server, String method) {
+        GrpcServer.Sent sent = server.send(SceneService.method(method), note);
+        entered.orTimeout(Apps.PATIENCE.toSeconds(), TimeUnit.SECONDS).join();
+        sent.reply().cancel(true);
+    }
+
+    private String retry(GrpcServer server, String method) {
+        SceneService.scene = (call, reply) -> {
+            call.write();
+            SceneService.reply(reply, "again");
+        };
+        return server.send(SceneService.method(method), note).outcome();
+    }
+
+    private long rows() {
+        return Apps.effects(direct.app, note.getOrder());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"atomic, false, false, again", "separate, false, false, again", "atomic, false, true, again",
+        "atomic, true, false, ALREADY_EXISTS done-not-stored", "atomic, true, true, ALREADY_EXISTS done-not-stored",
+        "separate, true, false, ALREADY_EXISTS done-not-stored", "separate, true, true, ALREADY_EXISTS done-not-stored",
+        "external, true, false, FAILED_PRECONDITION outcome-unknown",
+        "external, true, true, FAILED_PRECONDITION outcome-unknown"})
+    void aCancelledCallIsNoSuccess(String method, boolean writes, boolean sendsError, String ofRetry) {
+        SceneService.scene = (call, reply) -> {
+            if (writes) {
+                call.write();
+            }
+            entered.complete(null);
+            call.awaitCancellation();
+            if (sendsError) {
+                reply.onError(Status.CANCELLED.asRuntimeException());
+            }
+        };
+        sendAndCancel(direct, method);
+        assertThat(retry(direct, method)).isEqualTo(ofRetry);
+        assertThat(rows()).isOne();
+    }
+
+    @Test
+    void aCallThatIsCompletedWithoutAMessageRunsAgain() {
+        SceneService.scene = (call, reply) -> reply.onCompleted();
+        direct.send(SceneService.method("atomic"), note).outcome();
+        assertThat(retry(direct, "atomic")).isEqualTo("again");
+    }
+
+    @Test
+    void aReplyThatIsFollowedByAnExceptionIsReplayed() {
+        SceneService.scene = (call, reply) -> {
+            SceneService.reply(reply, "first");
+            throw new IllegalStateException("the audit log is down");
+        };
+        assertThat(direct.send(SceneService.method("external"), note).outcome()).isEqualTo("first");
+        assertThat(retry(direct, "external")).isEqualTo("first");
+    }
+
+    @Test
+    void aReplyFromAnInnerTransactionThatRollsBackIsNotSent() {
+        SceneService.scene = (call, reply) -> call.failing().replyAndFail(call, reply);
+        assertThat(direct.send(SceneService.method("separate"), note).outcome()).isEqualTo("UNKNOWN");
+        assertThat(retry(direct, "separate")).isEqualTo("again");
+        assertThat(rows()).isOne();
+    }
+
+    @Test
+    void aDuplicateThatHasExpiredDoesNotStart() {
+        AtomicInteger runs = new AtomicInteger();
+        CompletableFuture<Void> expired = new CompletableFuture<>();
+        SceneService.scene = (call, reply) -> {
+            runs.incrementAndGet();
+            entered.complete(null);
+            expired.join();
+            IdempotentContext.current().markNotExecuted();
+            reply.onError(Status.UNAVAILABLE.asRuntimeException());
+        };
+        GrpcServer.Sent first = direct.send(SceneService.method("external"), note);
+        entered.join();
+        GrpcServer.Sent duplicate = direct.send(SceneService.method("external"), note);
+        await().atMost(Apps.PATIENCE).until(() -> busyThreads() == 2);
+        duplicate.reply().cancel(true);
+        // The server reads the cancellation before a later call on the same connection.
+        assertThat(direct.send(KeysGrpc.getContentMethod(), note).outcome()).isEqualTo("UNIMPLEMENTED");
+        await().atMost(Apps.PATIENCE).until(() -> busyThreads() == 2);
+        expired.complete(null);
+        assertThat(first.outcome()).isEqualTo("UNAVAILABLE");
+        await().atMost(Apps.PATIENCE).until(() -> busyThreads() == 0);
+        assertThat(runs).hasValue(1);
+        assertThat(retry(direct, "external")).isEqualTo("again");
+    }
+
+    private static long busyThreads() {
+        return Thread.getAllStackTraces().values().stream().filter(stack -> Stream.of(stack)
+                .anyMatch(frame -> frame.getClassName().endsWith(".ProtectedMethod"))).count();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"atomic", "separate", "external"})
+    void workOnAnotherThreadOutlastsItsCancelledCall(String method) {
+        CompletableFuture<Void> cancelled = new CompletableFuture<>();
+        SceneService.scene = (call, reply) -> {
+            Context.current().addListener(context -> cancelled.complete(null), Runnable::run);
+            cancelled.thenRunAsync(() -> {
+                call.write();
+                SceneService.reply(reply, "first");
+            });
+        };
+        GrpcServer.Sent sent = late.send(SceneService.method(method), note);
+        await().atMost(Apps.PATIENCE).until(() -> cancelled.getNumberOfDependents() > 0 && busyThreads() == 0);
+        sent.reply().cancel(true);
+        assertThat(retry(late, method)).isEqualTo("first");
+        assertThat(rows()).isOne();
+    }
+
+    @Test
+    void aLateErrorIsNotRecordedAsDone() {
+        SceneService.scene = (call, reply) -> entered.thenRunAsync(
+                () -> reply.onError(Status.NOT_FOUND.asRuntimeException()));
+        GrpcServer.Sent sent = late.send(SceneService.method("atomic"), note);
+        await().atMost(Apps.PATIENCE).until(() -> entered.getNumberOfDependents() > 0 && busyThreads() == 0);
+        entered.complete(null);
+        assertThat(sent.outcome()).isEqualTo("NOT_FOUND");
+        assertThat(retry(late, "atomic")).isEqualTo("FAILED_PRECONDITION outcome-unknown");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"atomic", "separate", "external"})
+    void lateRepliesDoNotOccupyTheServersThreads(String method) {
+        AtomicInteger arrived = new AtomicInteger();
+        SceneService.scene = (call, reply) -> {
+            entered.thenRunAsync(() -> SceneService.reply(reply, "late"), call.threads());
+            if (arrived.incrementAndGet() == 12) {
+                entered.complete(null);
+            }
+        };
+        List<GrpcServer.Sent> calls = IntStream.range(0, 12).mapToObj(i -> late.send(SceneService.method(method),
+                note.toBuilder().setOrder(note.getOrder() + i).build())).toList();
+        assertThat(calls).extracting(GrpcServer.Sent::outcome).containsOnly("late");
+    }
+}
