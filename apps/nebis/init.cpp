@@ -48,8 +48,12 @@ std::string first_caller(const InitFlags& flags) {
            "          # cookie: sid\n";
 }
 
-/// Without paths, the route is a comment.
+/// `--receipts` without paths applies to the default route. Without that flag, the route is a comment.
 std::string receipts_route(const InitFlags& flags) {
+    const std::string receipts = R"(receipts: {secret: "${NEBIS_RECEIPTS_SECRET}"})";
+    if (flags.receipts && flags.receipt_paths.empty())
+        return "          # The service needs a middleware with the same secret: docs/guide/receipts.md\n          " +
+               receipts + "\n";
     std::string paths;
     for (const std::string& path : flags.receipt_paths) paths += (paths.empty() ? "" : ", ") + yaml_string(path);
     const std::string indent = paths.empty() ? "        # " : "        ";
@@ -59,7 +63,7 @@ std::string receipts_route(const InitFlags& flags) {
     text += indent + "with-receipts:\n";
     text += indent + "  paths: [" + (paths.empty() ? "/orders" : paths) + "]\n";
     for (const char* line :
-         {"caller: users", "key-required: false", R"(receipts: {secret: "${NEBIS_RECEIPTS_SECRET}"})"})
+         {"caller: users", "key-required: false", receipts.c_str()})
         text += indent + "  " + line + "\n";
     return text;
 }
@@ -173,6 +177,10 @@ ExitCode run_init(const InitKind& kind, InitFlags flags) {
     if (const auto checked = check_init_flags(flags); !checked) return report(checked.error());
     const bool is_interactive = !flags.print && isatty(STDIN_FILENO) != 0 && isatty(STDERR_FILENO) != 0;
     if (flags.needs_credential() && is_interactive && ::access(kind.file, F_OK) != 0) ask_for_credential(flags);
+    if (flags.receipts && flags.receipt_paths.empty())
+        print_note(
+            "nebis: warning: receipts are on for every path, and the watching form refuses one that declares no "
+            "effects; name the paths, as in --receipts /orders");
     const std::string text = kind.text(flags), file = kind.file;
     if (flags.print) {
         print_line(text.substr(0, text.size() - 1));
@@ -187,16 +195,12 @@ ExitCode run_init(const InitKind& kind, InitFlags flags) {
         flags.needs_credential() ? "name your users' credential in it, as `header` or `cookie` under\n"
                                    "callers.users. Otherwise a cookie that changes between tries refuses a retry. Then "
                                  : "";
-    const char* const name_paths = flags.receipts && flags.receipt_paths.empty()
-                                       ? "remove the comment signs from its route `with-receipts`, and list\n"
-                                         "the paths that write receipts. Until then, no path has them. Then "
-                                       : "";
     const char* const add_middleware = flags.receipts
                                            ? "add the receipt middleware to the service, and give both\n"
                                              "one NEBIS_RECEIPTS_SECRET, such as from `openssl rand -hex 32`. Then "
                                            : "";
     print_line("Wrote " + file + (may_have_password ? ", which only you can read" : "") + ". Next, " + name_credential +
-               name_paths + add_middleware + kind.next);
+               add_middleware + kind.next);
     return ExitCode::done;
 }
 

@@ -47,11 +47,12 @@ class Init(GatewayTest):
             self.gateway.stop()
             (self.folder / "nebis.yaml").unlink()
 
-    def test_receipts_are_only_on_the_named_paths(self):
+    def test_receipts_are_on_the_named_paths_or_else_on_all(self):
         shop = self.service.handler = Shop()
-        for paths, expected in ([], []), (["/pay,/orders/{id}", "/a"], ["/pay", "/orders/7", "/a"]):
+        for paths, expected in (([], ["/pay", "/staff", "/orders/7", "/a"]),
+                                (["/pay,/orders/{id}", "/a"], ["/pay", "/orders/7", "/a"])):
             printed = self.init("gateway", "--upstream", self.service.url, "--receipts", *paths)
-            self.assertEqual("no path has them" in printed, not paths)
+            self.assertEqual("receipts are on for every path" in printed, not paths)
             self.launch("--config", "nebis.yaml", "--listen", "127.0.0.1:0",
                         environment={"NEBIS_RECEIPTS_SECRET": SECRET})
             for target in "/pay", "/staff", "/orders/7", "/a":

@@ -8,6 +8,8 @@ nebis_script_test(receipts.watching COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/run" -k
 nebis_script_test(receipts.middleware_long
     COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/run" -k Mysql -k Express4 -k Settings -k OutsideTheCheckout
     LABELS integration TIMEOUT 900 ENVIRONMENT ${environment} TIER 3)
+nebis_script_test(receipts.watching_long COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/run" -k Further
+    LABELS integration TIMEOUT 1800 ENVIRONMENT ${environment} TIER 3)
 
 if(TARGET nebis)
     set(day "${Nebis_SOURCE_DIR}/examples/receipts/run" $<TARGET_FILE:nebis>)

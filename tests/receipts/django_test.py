@@ -12,8 +12,10 @@ def database(engine, name, **settings):
             **settings}
 
 
-def django(default, server="wsgi", service="django_service.py", **settings):
+def django(default, server="wsgi", service="django_service.py", owner=None, **settings):
     settings["DATABASES"] = {"default": default, "other": default | {"ATOMIC_REQUESTS": False}}
+    if owner:
+        settings["DATABASES"]["owner"] = default | owner | {"ATOMIC_REQUESTS": False}
     # PyMySQL would load the system's certificates for each connection.
     return ["SSL_CERT_FILE=/dev/null", f"SETTINGS={json.dumps(settings)}", *installation.PYTHON,
             HERE / service, server]

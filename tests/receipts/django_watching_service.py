@@ -1,10 +1,12 @@
 """The routes of `tools/check-receipts --form watching` and of django_watching_test.py. SETTINGS is JSON."""
+import asyncio
 import contextlib
 import json
 import os
 import sys
 import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 from datetime import timedelta
 
 import django
@@ -19,7 +21,7 @@ from django.http import HttpResponse, JsonResponse, StreamingHttpResponse
 from django.urls import path, re_path
 from django.utils.deprecation import MiddlewareMixin
 from nebis_django import begin_effect, effects, unwatched
-from nebis_django.table import Table
+from nebis_django.table import Table, create_statement
 
 pymysql.install_as_MySQLdb()
 settings.configure(**{"SECRET_KEY": "test", "ALLOWED_HOSTS": ["*"], "ROOT_URLCONF": __name__, "LOGGING_CONFIG": None,
@@ -32,6 +34,8 @@ from rest_framework import decorators, exceptions, viewsets  # noqa: E402 (it re
 
 waiting = {}
 seats = threading.Lock()
+tasks = set()
+OWNER = "owner" if "owner" in settings.DATABASES else "default"  # who may create tables
 
 
 class Entry(models.Model):
@@ -56,8 +60,8 @@ class Checks(MiddlewareMixin):
         return response
 
 
-def sql(text):
-    with connection.cursor() as cursor:
+def sql(text, using="default"):
+    with connections[using].cursor() as cursor:
         cursor.execute(text)
         return list(cursor.fetchall()) if cursor.description else []
 
@@ -84,6 +88,14 @@ def act(action, query):
             transaction.set_rollback(True)
         case "begin-effect":
             begin_effect()
+            fail()
+        case "unwatched-effect":
+            with unwatched():
+                begin_effect()
+            fail()
+        case "lost-effect":
+            with ThreadPoolExecutor() as threads:
+                threads.submit(begin_effect).result()
             fail()
         case "sql":
             sql(query["sql"])
@@ -113,7 +125,13 @@ def write(query):
                     sql("SET TRANSACTION ISOLATION LEVEL SERIALIZABLE")
                 insert(name)
                 act(query.get("then"), query)
-        case "alone":
+        case "caught":
+            with contextlib.suppress(DatabaseError):
+                write(query.dict() | {"write": "transaction"})
+        case "stream":
+            with connection.cursor() as cursor:
+                list(cursor.stream(query["sql"].replace("?", repr(name))))
+        case "alone" | "statement":
             insert(name)
         case "invalid":
             insert(None)
@@ -156,6 +174,16 @@ async def asynchronous(request):
 
 
 @effects("database")
+async def start_task(request):
+    async def save_later(name):
+        await asyncio.to_thread(waiting.setdefault(name, threading.Event()).wait)
+        await Entry.objects.acreate(name=name)
+
+    tasks.add(asyncio.create_task(save_later(request.GET["name"])))
+    return HttpResponse(status=201)
+
+
+@effects("database")
 def seat(request):
     with seats, transaction.atomic():
         if count(request.GET["name"]):
@@ -192,7 +220,7 @@ def control(request, action):
         case "state":
             return JsonResponse({"rows": count(name), "waiting": name in waiting})
         case "sql":
-            return JsonResponse(sql(request.body.decode()), safe=False)
+            return JsonResponse(sql(request.body.decode(), OWNER), safe=False)
         case "release":
             waiting.pop(name).set()
         case "clean-up":
@@ -212,12 +240,14 @@ urlpatterns = [path("check/entries", effects("database")(entries)), path("check/
                path("check/marked", effects("external", marks_start=True)(entries)),
                path("check/echo/<path:rest>", echo), path("check/<action>", control), path("seat", seat),
                path("by-name", entries, name="by-name"), path("async", asynchronous), path("api", api_function),
-               path("viewset", Orders.as_view({"post": "create"})), re_path("", catch_all)]
+               path("task", start_task), path("viewset", Orders.as_view({"post": "create"})), re_path("", catch_all)]
 
 get_application = get_asgi_application if sys.argv[1] == "asgi" else get_wsgi_application
-if "entry" not in connection.introspection.table_names():
-    with connection.schema_editor() as editor:
+if "entry" not in connections[OWNER].introspection.table_names():
+    with connections[OWNER].schema_editor() as editor:
         editor.create_model(Entry)
+if OWNER != "default":
+    sql(create_statement(connection.vendor), OWNER)
 connections.close_all()
 if sys.argv[1] == "asgi":
     import uvicorn

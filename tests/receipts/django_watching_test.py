@@ -1,16 +1,22 @@
 """The watching form of nebis-django, on each database."""
 import django_test
 import support
+from support import installation, stage
+
+OLDEST_DJANGO = ("Django==4.2.30", "djangorestframework==3.16.1")
 
 
-def django(engine, name, server="wsgi", atomic=False, **settings):
+def django(engine, name, server="wsgi", atomic=False, owner=None, **settings):
     database = django_test.database(engine, name, ATOMIC_REQUESTS=atomic, **settings)
-    return django_test.django(database, server, "django_watching_service.py")
+    return django_test.django(database, server, "django_watching_service.py", owner)
 
 
-def on_postgres(**settings):
-    port, name = support.postgres_database()
-    return django("postgresql", name, PORT=port, USER="app", PASSWORD="app-secret", **settings)
+def on_postgres(port=None, **settings):
+    """The application connects to `port`, if it is given."""
+    own_port, name = support.strict_postgres_database()
+    options = {"options": "-c search_path=shop -c statement_timeout=50s", "sslmode": "disable", "gssencmode": "disable"}
+    return django("postgresql", name, PORT=port or own_port, USER="app", PASSWORD="app-secret", OPTIONS=options,
+                  owner={"PORT": own_port, "USER": "admin", "PASSWORD": "admin-secret"}, **settings)
 
 
 class Cases:
@@ -38,7 +44,10 @@ class Cases:
 
     def test_later_middleware_counts_only_after_a_success(self):
         self.assert_result(500, "closed", 1, write="none", after="fail", session=1)
-        self.assert_result(503, "closed", 1, write="none", status=503, session=1)
+        for path in "/check/entries", "/by-name":
+            self.assert_result(503, "closed", 1, path, write="none", status=503, session=1)
+            self.new_attempt()
+            self.assertIsNone(self.post(path, write="none", status=429, session=1).headers["Idempotency-Outcome"])
         self.new_attempt()
         self.assertEqual(self.post(write="none", session=1).headers["Idempotency-Outcome"], "final")
 
@@ -54,6 +63,20 @@ class WatchedDjangoOnPg(Cases, support.WatchingOnPostgres):
     def test_what_passes_no_execute_wrapper_is_seen(self):
         self.assert_result(500, "unsigned", 1, write="copy", after="fail")
         self.assert_result(500, "unsigned", 1, then="driver-commit")
+
+    def test_a_stream_counts_if_it_writes(self):
+        insert = "INSERT INTO entry (name) VALUES (?) RETURNING id"
+        self.assert_result(500, "unsigned", 1, write="stream", sql=insert, after="fail")
+        self.assert_result(500, "closed", 0, write="stream", sql="SELECT ?", after="fail")
+
+
+class FurtherOldestDjango(WatchedDjangoOnPg):
+    @staticmethod
+    def command():
+        folder = installation.FOLDER / "-".join(OLDEST_DJANGO)
+        if not (folder / "rest_framework").exists():
+            installation.run(installation.PIP, "install", "--no-deps", "--upgrade", "--target", folder, *OLDEST_DJANGO)
+        return [f"PYTHONPATH={folder}", *on_postgres()]
 
 
 class WatchedAtomicRequests(support.Fixture):
@@ -80,7 +103,8 @@ class WatchedDjangoOnMaria(Cases, support.Watching):
     @classmethod
     def command(cls):
         port = support.server(cls.server).port(cls.server)
-        support.stage.Mariadb(port).rows("CREATE DATABASE watched; GRANT ALL ON watched.* TO app")
+        support.stage.Mariadb(port).rows("CREATE DATABASE watched; GRANT ALL ON watched.* TO app; "
+                                         "SET GLOBAL log_bin_trust_function_creators = 1")
         return django("mysql", "watched", "asgi", PORT=port, USER="app", PASSWORD="app-secret",
                       OPTIONS={"isolation_level": cls.isolation})
 
@@ -88,12 +112,26 @@ class WatchedDjangoOnMaria(Cases, support.Watching):
         self.assertEqual(self.post(then="sql-and-fail", sql="CREATE TABLE report (n int)").status, 500)
         self.assert_outcome("unsigned", 1)
 
-    def test_a_stored_function_counts_as_a_write(self):
+    def test_a_task_outlives_its_request(self):
+        self.assert_response(self.post("/task"), 201, "committed")
+        self.await_handler()
+        self.control("release")
+        stage.wait_for("the row", lambda: self.state()["rows"])
+
+    def test_a_stored_function_and_a_table_without_transactions_count_as_writes(self):
         self.sql("CREATE FUNCTION book() RETURNS int DETERMINISTIC RETURN 1")
+        self.sql("CREATE TABLE lasting (n int) ENGINE = MyISAM")
         self.service.kill()
         self.service.start()
         self.service.await_ready()
-        self.assert_result(500, "unsigned", 0, write="none", after="sql-and-fail", sql="SELECT `book`()")
+        for sql in "SELECT `book`()", "SET @booked = book()":
+            self.assert_result(500, "unsigned", 0, write="none", after="sql-and-fail", sql=sql)
+        self.assert_result(500, "unsigned", 0, then="sql-and-fail", sql="INSERT INTO `lasting` VALUES (1)")
+        self.assert_logged("Convert the table to InnoDB")
+
+
+class FurtherDjangoOnMy(WatchedDjangoOnMaria):
+    server, isolation = "mysql", "read committed"
 
 
 class WatchedDjangoOnLite(Cases, support.Fixture):

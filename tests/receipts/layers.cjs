@@ -1,15 +1,37 @@
 // One table, written through several database layers. `block` is the layer's own transaction.
+const { readFileSync } = require("node:fs");
 const { createRequire } = require("node:module");
+const { Socket } = require("node:net");
+const { URL } = require("node:url");
 
 // These have another copy of pg than the package.
 const load = createRequire(require.resolve("./layers/package.json"));
 const url = process.env.DATABASE_URL;
 const max = 4;
+// Each layer sets these in its own way, which the middleware's connections must follow.
+const SETTINGS = "SET search_path TO shop; SET statement_timeout TO '50s'";
+const query_timeout = Number(process.env.QUERY_TIMEOUT ?? 0);
+
+function newPool() {
+  const pool = new (load("pg").Pool)({ connectionString: url, max, query_timeout });
+  return pool.on("error", () => {}).on("connect", (client) => client.query(SETTINGS).catch(() => {}));
+}
+
+/** As a cloud's connector does: the host has no address, and the password is a token. */
+function throughTunnel() {
+  const { hostname, port, username, pathname } = new URL(url);
+  const stream = () => {
+    const socket = new Socket();
+    return Object.assign(socket, { connect: () => Socket.prototype.connect.call(socket, Number(port), hostname) });
+  };
+  const password = () => readFileSync(process.env.TOKEN_FILE, "utf8");
+  return { host: "database.invalid", user: username, database: pathname.slice(1), password, stream };
+}
 
 module.exports = {
   load,
   async pg() {
-    const db = new (load("pg").Pool)({ connectionString: url, max }).on("error", () => {});
+    const db = newPool();
     async function block(work, isolation = "READ COMMITTED") {
       const client = await db.connect();
       try {
@@ -29,7 +51,11 @@ module.exports = {
 
   async sequelize() {
     const { Sequelize, TEXT } = load("sequelize");
-    const db = new Sequelize(url, { logging: false, pool: { max } });
+    const db = new Sequelize(url, {
+      logging: false,
+      pool: { max },
+      hooks: { afterConnect: (client) => client.query(SETTINGS) },
+    });
     const Entry = db.define("entry", { name: TEXT }, { tableName: "entry", timestamps: false });
     return {
       db,
@@ -40,7 +66,9 @@ module.exports = {
   },
 
   async knex() {
-    const db = load("knex")({ client: "pg", connection: url, pool: { min: 0, max } });
+    const connection = process.env.TOKEN_FILE ? throughTunnel() : { connectionString: url, query_timeout };
+    const afterCreate = (client, done) => client.query("SET statement_timeout TO '50s'", done);
+    const db = load("knex")({ client: "pg", connection, searchPath: ["shop"], pool: { min: 0, max, afterCreate } });
     return {
       db,
       block: (work, isolation) => db.transaction(work, { isolationLevel: isolation?.toLowerCase() }),
@@ -53,12 +81,39 @@ module.exports = {
     const { DataSource, EntitySchema } = load("typeorm");
     const columns = { id: { type: "int", primary: true, generated: true }, name: { type: "text" } };
     const Entry = new EntitySchema({ name: "entry", columns });
-    const db = await new DataSource({ type: "postgres", url, entities: [Entry], poolSize: max }).initialize();
+    const extra = { options: "-c search_path=shop", statement_timeout: 50_000, query_timeout };
+    const db = await new DataSource({ type: "postgres", url, entities: [Entry], poolSize: max, extra }).initialize();
     return {
       db,
       block: (work, isolation) => (isolation ? db.transaction(isolation, work) : db.transaction(work)),
       add: (name, on = db.manager) => on.save(Entry, { name }),
       sql: (text, on = db) => on.query(text),
+    };
+  },
+
+  async drizzle() {
+    const { pgTable, text } = load("drizzle-orm/pg-core");
+    const entry = pgTable("entry", { name: text() });
+    const db = load("drizzle-orm/node-postgres").drizzle(newPool());
+    return {
+      db,
+      block: (work, isolation) => db.transaction(work, isolation && { isolationLevel: isolation.toLowerCase() }),
+      add: (name, on = db) => on.insert(entry).values({ name }).execute(),
+      sql: async (statement, on = db) => (await on.execute(statement)).rows,
+    };
+  },
+
+  async mikroorm() {
+    const { EntitySchema, MikroORM } = load("@mikro-orm/postgresql");
+    const properties = { id: { type: "integer", primary: true }, name: { type: "text" } };
+    const Entry = new EntitySchema({ name: "entry", properties });
+    const pool = { min: 0, max, afterCreate: (client, done) => client.query(SETTINGS, done) };
+    const { em } = await MikroORM.init({ clientUrl: url, entities: [Entry], pool, ensureDatabase: false });
+    return {
+      db: em,
+      block: (work, isolation) => em.fork().transactional(work, { isolationLevel: isolation?.toLowerCase() }),
+      add: (name, on = em.fork()) => on.insert(Entry, { name }),
+      sql: (text, on = em.fork()) => on.execute(text),
     };
   },
 };

@@ -1,22 +1,27 @@
 // The routes of `tools/check-receipts --form watching` and of node_watching_test.py.
 // Arguments: the Express package or "nest", the database layer, and the port.
+const { AsyncResource } = require("node:async_hooks");
 const { Readable } = require("node:stream");
 const { pipeline } = require("node:stream/promises");
 const { setTimeout: sleep } = require("node:timers/promises");
-const { beginEffect, effects, unwatched, watchReceipts } = require("nebis-express");
+const { beginEffect, CREATE_TABLE, effects, unwatched, watchReceipts } = require("nebis-express");
 const { cleanUp } = require("nebis-express/dist/table");
 const { Pool } = require("pg");
 const layers = require("./layers.cjs");
 
 const [framework, layerName, port] = process.argv.slice(2);
 const express = framework === "nest" ? layers.load("express") : require(framework);
-const otherPool = new Pool({ connectionString: process.env.DATABASE_URL }).on("error", () => {});
+const otherPool = new Pool({ connectionString: process.env.OWNER_URL }).on("error", () => {});
 const waiting = new Map();
 const late = new Map();
+const Bluebird = layers.load("bluebird");
+Bluebird.config({ asyncHooks: Boolean(process.env.ASYNC_HOOKS) });
+const noContext = new AsyncResource("test");
 const ROLL_BACK = new Error("rolled back");
 const wait = (name) => new Promise((resolve) => waiting.set(name, resolve));
 const fail = () => Promise.reject(new Error("planned failure"));
 let layer;
+let tick;
 let queue = Promise.resolve();
 
 const actions = {
@@ -24,6 +29,8 @@ const actions = {
   fail,
   rollback: () => Promise.reject(ROLL_BACK),
   "begin-effect": () => beginEffect().then(fail),
+  "unwatched-effect": () => unwatched(beginEffect).then(fail),
+  "lost-effect": () => noContext.runInAsyncScope(beginEffect).then(fail),
   sql: ({ sql }, on) => layer.sql(sql, on),
   "sql-and-fail": ({ sql }) => layer.sql(sql).then(fail),
   caught: () => Promise.resolve(layer.add(null)).catch(() => {}),
@@ -50,6 +57,13 @@ const inBlock = (query, isolation = query.serializable && "SERIALIZABLE") =>
 
 const writes = {
   transaction: (query) => inBlock(query).catch((error) => error === ROLL_BACK || Promise.reject(error)),
+  caught: (query) => inBlock(query).catch(() => {}),
+  statement: ({ name }) => layer.sql(`INSERT INTO entry (name) VALUES ('${name}')`),
+  // All requests that wait for this tick continue in one batch of Bluebird's callbacks.
+  bluebird: ({ name }) =>
+    (tick ??= sleep(50).finally(() => (tick = undefined))).then(() => Bluebird.map([name], (one) => layer.add(one))),
+  "bluebird-only": () => Bluebird.resolve(),
+  ...(process.env.PRISMA && require(process.env.PRISMA)),
   alone: ({ name }) => layer.add(name),
   invalid: () => layer.add(null),
   exempt: ({ name }) => unwatched(() => layer.add(name)),
@@ -95,6 +109,10 @@ async function entries(req, res) {
   await writes[req.query.write ?? "transaction"]?.(req.query);
   await actions[req.query.after]?.(req.query);
   await respond(req, res);
+}
+
+function loseContext(req, res) {
+  return noContext.runInAsyncScope(() => layer.add(req.query.name).then(() => res.sendStatus(500)));
 }
 
 async function respondInside(req, res) {
@@ -144,6 +162,7 @@ const routes = [
   ["/check/marked", effects("external", { marksStart: true }), entries],
   ["/check/undeclared", undefined, entries],
   ["/inside", effects("database"), respondInside],
+  ["/lost-context", effects("database"), loseContext],
   ["/seat", effects("database"), seat],
 ];
 
@@ -167,6 +186,7 @@ async function addNestControllers(app) {
 
 async function main() {
   await otherPool.query("CREATE TABLE IF NOT EXISTS entry (id serial, name varchar(40) NOT NULL)");
+  await otherPool.query(CREATE_TABLE);
   layer = await layers[layerName]();
   const app = express();
   app.use("/check/admin", (req, res) => res.sendStatus(401));

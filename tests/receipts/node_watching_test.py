@@ -1,17 +1,32 @@
-"""The watching form of nebis-express, on four database layers."""
+"""The watching form of nebis-express, on each database layer."""
+import copy
+import secrets
+
 import support
 from support import HERE, installation, stage
 
 
-def service(url, framework, layer):
+def service(framework, layer, port=None, login="app:app-secret"):
+    """The layer connects to `port`, if it is given."""
     installation.run(support.ROOT / "tools/npm-install", HERE / "layers")
-    return [f"DATABASE_URL={url}", *installation.NODE, HERE / "node_watching_service.cjs", framework, layer]
+    own_port, name = support.strict_postgres_database()
+    return [f"DATABASE_URL=postgres://{login}@127.0.0.1:{port or own_port}/{name}",
+            f"OWNER_URL=postgres://admin:admin-secret@127.0.0.1:{own_port}/{name}", *installation.NODE,
+            HERE / "node_watching_service.cjs", framework, layer]
 
 
 class Cases(support.WatchingOnPostgres):
     @classmethod
     def command(cls):
-        return service(support.postgres_url(), cls.framework, cls.layer)
+        return service(cls.framework, cls.layer)
+
+    def test_a_refused_login_stops_the_start(self):
+        with self.assertRaisesRegex(stage.SceneError, "password authentication failed"):
+            self.launch(service(self.framework, self.layer, login="app:wrong"))
+
+    def test_a_failure_outside_the_requests_context_holds_the_key(self):
+        self.assert_result(500, "unsigned", 1, "/lost-context")
+        self.assert_logged("has failed outside its request's context")
 
     def test_several_transactions_commit_at_once(self):
         self.assert_result(201, "committed", 3, write="parallel")
@@ -82,6 +97,23 @@ class WatchedPg(Cases):
 
         self.assertEqual(self.in_parallel(24, order), ["closed", "unsigned"] * 12)
 
+    def test_bluebird_without_its_hooks_counts_as_external(self):
+        def order(client, _):
+            client.post(write="bluebird", after="fail")
+            return client.decide()["outcome"], client.state()["rows"]
+
+        self.assertEqual(self.in_parallel(20, order), [("unsigned", 1)] * 20)
+        self.assertEqual(self.service.log.read_text().count("Bluebird.config({ asyncHooks: true })"), 1)
+        self.assert_result(500, "unsigned", 0, write="bluebird-only", after="fail")
+        hooked = copy.copy(self)
+        hooked.service, hooked.url = self.launch(["ASYNC_HOOKS=1", *self.command()])
+        self.assertEqual(hooked.in_parallel(20, order), [("unsigned", 1)] * 20)
+        hooked.assert_result(500, "closed", 0, write="bluebird-only", after="fail")
+
+    def test_a_server_that_is_down_does_not_stop_the_start(self):
+        self.url = self.launch(service(self.framework, self.layer, stage.reserve_port(self.stack)))[1]
+        self.assert_response(self.signed("table", "GET"), 503, "failed")
+
     def test_a_long_stream_passes(self):
         self.assertEqual(len(self.post(then="long-stream").body), 17 << 20)
         self.assert_outcome("unsigned", 1)
@@ -98,9 +130,58 @@ class WatchedSequelize(Cases):
 class WatchedKnex(Cases):
     framework, layer = "express", "knex"
 
+    def test_the_middleware_uses_the_tunnel_and_a_new_token(self):
+        user, token = "user_" + secrets.token_hex(4), self.folder / "token"
+        support.as_postgres_admin(f"CREATE ROLE {user} LOGIN PASSWORD 'first' IN ROLE app")
+        token.write_text("first")
+        self.url = self.launch([f"TOKEN_FILE={token}", *service(self.framework, self.layer, login=user)])[1]
+        self.assert_result(201, "committed", 1)
+        token.write_text("second")
+        support.as_postgres_admin(f"ALTER ROLE {user} PASSWORD 'second'")
+        support.as_postgres_admin("DO $$ BEGIN PERFORM pg_terminate_backend(pid, 60000) FROM pg_stat_activity "
+                                  f"WHERE usename = '{user}'; END $$")
+        stage.wait_for("a new connection", lambda: self.signed("table", "GET").status == 200)
+        self.assert_result(201, "committed", 1)
+
 
 class WatchedTypeormUnderNest(Cases):
     framework, layer = "nest", "typeorm"
+
+
+class FurtherDrizzle(Cases):
+    framework, layer = "express", "drizzle"
+
+
+class FurtherMikroOrm(Cases):
+    framework, layer = "express", "mikroorm"
+
+
+class FurtherPrisma(support.Fixture):
+    assert_result, in_parallel = support.Watching.assert_result, support.Watching.in_parallel
+
+    @staticmethod
+    def command():
+        folder = HERE / "prisma"
+        installation.run(support.ROOT / "tools/npm-install", folder)
+        # Generating a client needs no schema engine, which Prisma would otherwise download.
+        installation.run("env", "PRISMA_SCHEMA_ENGINE_BINARY=/bin/true", "CHECKPOINT_DISABLE=1",
+                         folder / "node_modules/.bin/prisma", "generate", "--schema", folder / "schema.prisma")
+        return [f"PRISMA={HERE / 'prisma_writes.cjs'}", *service("express", "pg")]
+
+    def test_only_its_use_counts_as_external(self):
+        def order(client, _):
+            client.post(write="prisma", after="fail")
+            return client.decide()["outcome"], client.state()["rows"]
+
+        self.assert_result(500, "closed", 0, then="fail")
+        self.assert_result(201, "committed", 1, write="prisma")
+        self.assertEqual(self.in_parallel(20, order), [("unsigned", 1)] * 20)
+        self.assertEqual(self.service.log.read_text().count("has used Prisma"), 1)
+
+    def test_a_closed_attempt_cannot_write(self):
+        self.assert_outcome("closed", 0)
+        self.assert_response(self.post(write="prisma"), 503, "duplicate")
+        self.assert_outcome("closed", 0)
 
 
 del Cases

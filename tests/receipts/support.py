@@ -32,14 +32,25 @@ def server(name):
     return running_servers.enter_context(stage.Servers("--quick", name))
 
 
-def as_postgres_admin(sql):
-    url = f"postgres://admin:admin-secret@127.0.0.1:{server('postgres').port('postgres')}/postgres"
+def as_postgres_admin(sql, database="postgres"):
+    url = f"postgres://admin:admin-secret@127.0.0.1:{server('postgres').port('postgres')}/{database}"
     subprocess.check_call(["psql", "-Xq", url, "-c", sql])
 
 
 def postgres_database():
     name = "test_" + secrets.token_hex(4)
     as_postgres_admin(f"CREATE DATABASE {name} OWNER app")
+    return server("postgres").port("postgres"), name
+
+
+def strict_postgres_database():
+    """The tables are in the schema `shop`, which is not on the search path of the user `app`, who may create none."""
+    name = "test_" + secrets.token_hex(4)
+    as_postgres_admin(f"CREATE DATABASE {name}")
+    as_postgres_admin(f"CREATE SCHEMA shop; GRANT USAGE ON SCHEMA shop TO app; REVOKE TEMP ON DATABASE {name} FROM "
+                      f"public; REVOKE ALL ON SCHEMA public FROM public; ALTER ROLE admin IN DATABASE {name} SET "
+                      "search_path = shop; ALTER DEFAULT PRIVILEGES GRANT SELECT, INSERT, UPDATE, DELETE ON TABLES TO "
+                      "app; ALTER DEFAULT PRIVILEGES GRANT USAGE ON SEQUENCES TO app", name)
     return server("postgres").port("postgres"), name
 
 
@@ -97,10 +108,10 @@ class Package(Protocol):
         for status in 201, 400:
             self.assert_refused("ReceiptError", then="caught-sql", sql="ROLLBACK", status=status)
 
-    def test_a_handler_for_every_path_is_refused(self):
+    def test_a_handler_for_every_path_runs_with_a_warning(self):
         headers = self.headers("run", "PATCH", self.attempt, "/any/path")
-        self.assertEqual(self.send("PATCH", f"{suite.BASE}run?name={self.name}", headers).status, 500)
-        self.assert_outcome("closed", 0)
+        self.assertEqual(self.send("PATCH", f"{suite.BASE}run?name={self.name}", headers).status, 201)
+        self.assert_outcome("committed", 1)
         self.assert_logged("serves every path")
 
     def test_the_same_words_are_allowed_elsewhere(self):
@@ -210,6 +221,25 @@ class Watching(Protocol):
         self.assert_outcome("closed", 0)
         self.assert_logged("every path")
 
+    def test_an_effect_begins_inside_an_unwatched_block(self):
+        self.assert_result(500, "unsigned", 0, "/check/marked", write="none", after="unwatched-effect")
+
+    def test_an_effect_without_a_context_marks_the_attempts_that_wait_for_one(self):
+        for action, outcome in ("begin-effect", "closed"), ("lost-effect", "unsigned"):
+            marked, other = copy.copy(self), copy.copy(self)
+            marked.new_attempt()
+            other.new_attempt()
+            with (marked.waiting(path="/check/marked", write="none", after="wait", status=500),
+                  other.waiting(write="none", after="wait", status=500)):
+                self.assertEqual(self.send("POST", f"/check/marked?name=a&write=none&after={action}").status, 500)
+            marked.assert_outcome(outcome, 0)
+            other.assert_outcome("closed", 0)
+        self.assert_logged("counts for all requests")
+
+    def test_a_refusal_of_an_external_route_is_reported(self):
+        self.assert_result(401, "committed", 0, "/check/external", write="none", status=401)
+        self.assert_logged("has answered 401")
+
     def test_concurrent_requests_stay_apart(self):
         def order(client, number):
             client.post(**[{}, {"then": "fail"}, {"write": "alone"}, {"write": "none", "after": "fail"}][number % 4])
@@ -237,11 +267,21 @@ class WatchingOnPostgres(Watching):
         self.assert_result(500, "closed", 0, then="sql", sql=sql)
         self.assert_result(500, "closed", 0, write="none", after="sql-and-fail", sql=sql)
 
+    def test_errors_with_the_status_200_are_retried_after_a_transient_failure(self):
+        for error, body, stated in (("deadlock_detected", b'{"errors": [{}]}', "not-executed"),
+                                    ("deadlock_detected", b'{"data": 1}', None),
+                                    ("check_violation", b'{"errors": [{}]}', None)):
+            self.new_attempt()
+            response = self.post(body=body, write="caught", then="sql", sql=f"DO $$ BEGIN RAISE {error}; END $$",
+                                 status=200)
+            self.assertEqual((response.status, response.headers["Idempotency-Outcome"]), (200, stated))
+            self.assert_outcome("committed", 0)
+
     def test_every_kind_of_write_is_seen(self):
         self.sql("CREATE TABLE other (n int)")
         self.sql("CREATE FUNCTION book() RETURNS int LANGUAGE sql AS 'INSERT INTO other VALUES (1) RETURNING n'")
         self.sql("CREATE PROCEDURE pay() LANGUAGE plpgsql AS 'BEGIN INSERT INTO other VALUES (1); COMMIT; END'")
-        statements = ("SELECT book()", 'SELECT * FROM public."book" ()', "CALL pay()",
+        statements = ("SELECT book()", 'SELECT * FROM shop."book" ()', "CALL pay()",
                       "WITH a AS (INSERT INTO other VALUES (1) RETURNING n) SELECT * FROM a",
                       "SELECT 1; INSERT INTO other VALUES (1)", "BEGIN; INSERT INTO other VALUES (1); COMMIT")
         for sql in statements:

@@ -90,7 +90,8 @@ class Deps(unittest.TestCase):
                               ("package", "package"), ("lint", "lint"), ("test-all", "test-all"),
                               ("test-rest", "test-all"), ("test-long", "test-all portable")):
             commands = subprocess.check_output(["make", "-n", target], cwd=SOURCE, text=True, env=environment)
-            self.assertEqual(re.findall(r"^tools/deps.*", commands, re.M), [f"tools/deps {one}" for one in group.split()])
+            self.assertEqual(re.findall(r"^tools/deps.*", commands, re.M),
+                             [f"tools/deps {one}" for one in group.split()])
 
     def test_the_bench_group_adds_the_proxies(self):
         self.machine()

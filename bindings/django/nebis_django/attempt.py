@@ -1,16 +1,17 @@
 # SPDX-License-Identifier: Apache-2.0
 """One attempt in the watching form: its row, and what that allows its response to say."""
 import contextlib
+import json
 import secrets
 from collections.abc import Iterator
 from contextvars import ContextVar
-from typing import Any
+from typing import Any, Literal
 
 from django.db import DatabaseError, Error, connections
 from django.http import HttpResponseBase
 
 from .catalog import Catalog
-from .entry import ReceiptError, logger
+from .entry import ReceiptError, logger, warn_once
 from .options import Options
 from .table import Table, sql_state
 from .wire import ACKNOWLEDGEMENT, WRITES, Reply, kept_parts
@@ -23,6 +24,9 @@ POSTGRES_IDLE = 0
 current: ContextVar["Attempt | None"] = ContextVar("nebis_attempt", default=None)
 # Tasks that a view has started keep this after the view has failed.
 is_in_view: ContextVar[bool] = ContextVar("nebis_is_in_view", default=False)
+# It stays set inside unwatched(). A request without a receipt has the value False.
+of_request: ContextVar["Attempt | Literal[False] | None"] = ContextVar("nebis_of_request", default=None)
+before_effect: set["Attempt"] = set()  # the attempts that will call begin_effect(), and have not responded
 
 
 @contextlib.contextmanager
@@ -37,8 +41,37 @@ def unwatched() -> Iterator[None]:
 
 def begin_effect() -> None:
     """Call it before an effect outside the database. From then on, a failure holds the key."""
+    own = of_request.get()
     if attempt := current.get():
         attempt.begin_effect()
+    elif own and not own.has_responded:
+        own.begin_effect()
+    elif own is None:
+        mark_all_attempts()
+
+
+def mark_all_attempts() -> None:
+    """The call comes from a thread without a request's context, so it may be that of any attempt."""
+    opened_before = {one.alias for one in connections.all(initialized_only=True) if one.connection is not None}
+    try:
+        for attempt in before_effect.copy():
+            warn_once("begin_effect() was called in a thread that has no request's context, so it counts for all "
+                      "requests that may have made the call. Call it in the view, before the work goes to a thread.")
+            if not attempt.has_responded:
+                attempt.begin_effect()
+    finally:
+        for connection in connections.all(initialized_only=True):
+            if connection.alias not in opened_before:  # no request ends on this thread, so nothing would close it
+                connection.close()
+
+
+def reports_failure(response: HttpResponseBase) -> bool:
+    """GraphQL reports its errors with the status 200."""
+    try:
+        errors = json.loads(getattr(response, "content", b""))["errors"]
+    except (ValueError, LookupError, TypeError):
+        errors = None
+    return response.status_code >= 400 or (isinstance(errors, list) and len(errors) > 0)
 
 
 def is_in_transaction(connection: Any) -> bool:
@@ -60,11 +93,15 @@ class Attempt:
     def __init__(self, attempt_id: str, options: Options, catalog: Catalog) -> None:
         self.id, self.options, self.catalog, self.owner = attempt_id, options, catalog, secrets.token_hex(8)
         self.is_watching = False  # from the declaration, until the view fails
+        self.has_named_view = False  # NEBIS_RECEIPTS_EFFECTS declares its effects
         self.has_row = False
         self.may_have_row = False  # from the first try to commit it, whose result may be unknown
         self.has_effect = False  # false while the row has only been committed ahead of an external view
         self.is_stored_for_good = False  # a response without writes is stored, and no retry will follow it
         self.may_have_other_settings = False  # such as another role
+        self.has_tried = False  # a statement might have written, or has failed transiently
+        self.has_failed_transiently = False
+        self.has_responded = False
         self.refusal: str | None = None
 
     @property
@@ -134,6 +171,8 @@ class Attempt:
                 if not stated:
                     del response[OUTCOME]
             response[WRITES] = "none"
+            if self.has_failed_transiently and not stated and reports_failure(response):
+                response[OUTCOME] = stated = "not-executed"
             if not table.insert_signed(self.id, status, *kept_parts(response)):
                 self.refusal = table.objection(self.id) or "duplicate"
                 return

@@ -17,6 +17,9 @@ POSTGRES = f"""SELECT quote_ident(nspname) || '.nebis_receipt', current_setting(
                    AND prolang IN (SELECT oid FROM pg_language WHERE lanname IN ('internal', 'c'))))
     FROM pg_namespace WHERE oid = (SELECT relnamespace FROM pg_class WHERE oid = 'nebis_receipt'::regclass)"""
 MYSQL = "SELECT lower(routine_name) FROM information_schema.routines WHERE routine_type = 'FUNCTION'"
+MYSQL_WITHOUT_ROLLBACK = """SELECT lower(table_name) FROM information_schema.tables
+    WHERE table_schema = database() AND table_type = 'BASE TABLE'
+    AND engine IN (SELECT engine FROM information_schema.engines WHERE transactions = 'NO')"""
 
 
 @dataclass(frozen=True)
@@ -28,6 +31,7 @@ class Catalog:
     horizon: int = 0
     # On PostgreSQL, the keywords and the functions that cannot write. On MySQL, the stored functions, which can.
     names: frozenset[str] = frozenset()
+    without_rollback: frozenset[str] = frozenset()  # the tables of engines such as MyISAM
     read_at: float = field(default_factory=time.monotonic)
 
     def kinds_of(self, text: str, vendor: str) -> list[Kind]:
@@ -38,7 +42,7 @@ class Catalog:
                 return name in self.names or name[1:] in self.names
             return vendor != self.vendor or name not in self.names
 
-        return kinds_of(text, vendor, may_write)
+        return kinds_of(text, vendor, may_write, self.without_rollback if vendor == self.vendor else frozenset())
 
 
 catalogs: dict[str, Catalog] = {}
@@ -57,6 +61,9 @@ def catalog_of(connection: Any) -> Catalog:
             catalog = Catalog(connection.vendor, table, role, identity, horizon or 0, frozenset(names))
         elif connection.vendor == "mysql":
             cursor.execute(MYSQL)
-            catalog = Catalog(connection.vendor, names=frozenset(name for name, in cursor.fetchall()))
+            functions = frozenset(name for name, in cursor.fetchall())
+            cursor.execute(MYSQL_WITHOUT_ROLLBACK)
+            catalog = Catalog(connection.vendor, names=functions,
+                              without_rollback=frozenset(name for name, in cursor.fetchall()))
     catalogs[connection.alias] = catalog
     return catalog

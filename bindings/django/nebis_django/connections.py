@@ -6,13 +6,14 @@ fails leaves no row. For what cannot run in a transaction, the row commits first
 """
 import contextlib
 import functools
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import Any
 
-from django.db import DatabaseError, Error, transaction
+from django.db import DatabaseError, Error, OperationalError, transaction
 from django.db.backends.base.base import BaseDatabaseWrapper
 
 from .attempt import Attempt, current, is_driver_in_transaction, is_in_transaction, is_in_view, unwatched
+from .entry import warn_once
 from .statements import ENDING, WRITING, Kind, kinds_of, text_of
 
 WRITER = "nebis_writer"  # on a connection: the attempt that has written in its open transaction
@@ -36,6 +37,16 @@ def settle_unseen_commit(connection: Any) -> None:
         attempt.begin_effect()
 
 
+def roll_back(connection: Any) -> None:
+    """Closes the connection if that fails, so that no other request gets the open transaction."""
+    try:
+        with connection.wrap_database_errors:
+            connection.connection.rollback()
+    except Error:
+        with contextlib.suppress(Error):
+            connection.close()
+
+
 def commit_with_row(connection: Any, commit: Callable[[], Any]) -> Any:
     attempt: Attempt | None = vars(connection).pop(WRITER, None)
     is_postgres = connection.vendor == "postgresql" and connection.connection is not None
@@ -45,8 +56,7 @@ def commit_with_row(connection: Any, commit: Callable[[], Any]) -> Any:
         attempt.prepare_commit(connection)
     except BaseException:
         # A commit that fails ends its transaction, and the application counts on that.
-        with contextlib.suppress(Error), connection.wrap_database_errors:
-            connection.connection.rollback()
+        roll_back(connection)
         connection.run_on_commit = []
         raise
     result = commit()
@@ -72,8 +82,14 @@ def write_alone(connection: Any, attempt: Attempt, execute: Callable[[], Any]) -
 
 def run_statement(connection: Any, kinds: list[Kind], execute: Callable[[], Any]) -> Any:
     attempt = watcher_of(connection) if not WRITING.isdisjoint(kinds) else None
-    if attempt and not attempt.needs_row:
-        attempt.has_effect, attempt = True, None
+    if attempt:
+        attempt.has_tried = True
+        if Kind.LASTING in kinds:
+            warn_once("A request has written to a table without transactions, such as a MyISAM table, so a failure "
+                      "holds its key. Convert the table to InnoDB.")
+            attempt.begin_effect()
+        if not attempt.needs_row:
+            attempt.has_effect, attempt = True, None
     ends = not ENDING.isdisjoint(kinds)
     if not is_in_transaction(connection):
         settle_unseen_commit(connection)
@@ -123,9 +139,17 @@ def watch_statement(execute: Callable[..., Any], sql: Any, params: Any, many: bo
         kinds = attempt.catalog.kinds_of(text, connection.vendor)
         attempt.may_have_other_settings |= not {Kind.SETTING, Kind.CALL, Kind.OTHER}.isdisjoint(kinds)
         return run_statement(connection, kinds, lambda: execute(sql, params, many, context))
+    except OperationalError:
+        note_transient_failure(connection)
+        raise
     finally:
         if connection.vendor == "mysql":
             note_mysql_transaction(connection, text)
+
+
+def note_transient_failure(connection: Any) -> None:
+    if attempt := watcher_of(connection):
+        attempt.has_tried = attempt.has_failed_transiently = True
 
 
 def note_mysql_transaction(connection: Any, text: str) -> None:
@@ -146,7 +170,11 @@ def install() -> None:
         if WRITER not in vars(self) or self.in_atomic_block:  # Django refuses the second
             commit(self)
         else:
-            commit_with_row(self, lambda: commit(self))
+            try:
+                commit_with_row(self, lambda: commit(self))
+            except OperationalError:
+                note_transient_failure(self)
+                raise
         self.nebis_has_begun = False
 
     def watched_rollback(self: Any) -> None:
@@ -174,6 +202,8 @@ def install() -> None:
         for name in DIRECT_METHODS:
             if hasattr(driver_cursor, name):
                 setattr(cursor, name, functools.partial(call_directly, self, getattr(cursor, name)))
+        if hasattr(driver_cursor, "stream"):
+            cursor.stream = functools.partial(stream, self, cursor.stream)
         return cursor
 
     base.commit, base.rollback = watched_commit, watched_rollback
@@ -182,3 +212,15 @@ def install() -> None:
 
 def call_directly(connection: Any, method: Callable[..., Any], *args: Any, **kwargs: Any) -> Any:
     return run_statement(connection, [Kind.OTHER], lambda: method(*args, **kwargs))
+
+
+def stream(connection: Any, method: Callable[..., Any], query: Any, *args: Any, **kwargs: Any) -> Iterator[Any]:
+    """psycopg sends the query when its first row is read. No commit can follow before the last one."""
+    if attempt := current.get():
+        kinds = attempt.catalog.kinds_of(text_of(query, connection), connection.vendor)
+        if not WRITING.isdisjoint(kinds) and watcher_of(connection):
+            if is_in_transaction(connection):
+                attempt.has_tried, vars(connection)[WRITER] = True, attempt
+            else:
+                attempt.begin_effect()
+    yield from method(query, *args, **kwargs)

@@ -9,7 +9,7 @@ from typing import Any, Literal, TypeVar, cast
 from asgiref.sync import iscoroutinefunction
 from django.http import HttpRequest
 
-from .attempt import Attempt, current, is_in_view
+from .attempt import Attempt, before_effect, current, is_in_view
 from .options import EFFECTS, Options
 
 View = TypeVar("View", bound=Callable[..., Any])
@@ -20,10 +20,13 @@ MAX_WRAPPERS = 4
 @dataclass(frozen=True)
 class Declaration:
     commits_row_first: bool
+    marks_start: bool = False
     is_decorator: bool = True
 
     def start(self, attempt: Attempt) -> None:
         attempt.is_watching = True
+        if self.marks_start and not attempt.has_responded:
+            before_effect.add(attempt)
         if self.commits_row_first:
             attempt.begin_effect()
 
@@ -43,6 +46,22 @@ def watching(declaration: Declaration) -> Iterator[list[Any]]:
             attempt.is_watching = False
 
 
+def declare(view: Callable[..., Any], declaration: Declaration) -> Callable[..., Any]:
+    def declared(*args: Any, **kwargs: Any) -> Any:
+        with watching(declaration) as results:
+            results.append(view(*args, **kwargs))
+            return results[0]
+
+    async def declared_async(*args: Any, **kwargs: Any) -> Any:
+        with watching(declaration) as results:
+            results.append(await view(*args, **kwargs))
+            return results[0]
+
+    wrapped = functools.wraps(view)(declared_async if iscoroutinefunction(view) else declared)
+    setattr(wrapped, ATTRIBUTE, declaration)
+    return wrapped
+
+
 def effects(kind: Literal["database", "external"], *, marks_start: bool = False) -> Callable[[View], View]:
     """Declares the effects of a view, or of a method of its class, and starts to watch its writes.
 
@@ -51,26 +70,14 @@ def effects(kind: Literal["database", "external"], *, marks_start: bool = False)
     if kind not in EFFECTS:
         raise TypeError('Write @effects("database") if the view only writes to the database, and otherwise '
                         '@effects("external").')
-    declaration = Declaration(commits_row_first=kind == "external" and not marks_start)
+    declaration = Declaration(commits_row_first=kind == "external" and not marks_start, marks_start=marks_start)
 
     def decorate(view: View) -> View:
         if isinstance(view, type):
             raise TypeError("@effects needs a function. For a class, apply it to a method such as post(), or to "
                             "as_view().")
 
-        def declared(*args: Any, **kwargs: Any) -> Any:
-            with watching(declaration) as results:
-                results.append(view(*args, **kwargs))
-                return results[0]
-
-        async def declared_async(*args: Any, **kwargs: Any) -> Any:
-            with watching(declaration) as results:
-                results.append(await view(*args, **kwargs))
-                return results[0]
-
-        wrapped = functools.wraps(view)(declared_async if iscoroutinefunction(view) else declared)
-        setattr(wrapped, ATTRIBUTE, declaration)
-        return cast(View, wrapped)
+        return cast(View, declare(view, declaration))
 
     return decorate
 

@@ -24,10 +24,19 @@ UNAVAILABLE = ("The table nebis_receipt is unavailable. If it is missing, add ne
 FORMS = ("nebis_django.ReceiptMiddleware", "nebis_django.WatchingMiddleware")
 # These only observe requests, and put themselves first.
 MONITORING_AGENTS = ("opentelemetry.", "ddtrace.", "elasticapm.", "instana.", "scout_apm.", "django_prometheus.")
+MAX_WARNINGS = 1000
+
+warnings_given: set[str] = set()
 
 
 class ReceiptError(RuntimeError):
     """The application did something that a receipt cannot cover."""
+
+
+def warn_once(text: str) -> None:
+    if text not in warnings_given and len(warnings_given) < MAX_WARNINGS:
+        warnings_given.add(text)
+        logger.warning("%s", text)
 
 
 class TableReply(Reply):
@@ -70,6 +79,11 @@ class Entry:
         return (async_to_sync(self.get_response) if self.is_async else self.get_response)(request)
 
     def _serve(self, request: HttpRequest) -> HttpResponseBase:
+        accepted = self._accept(request)
+        return self._run(request, accepted) if isinstance(accepted, str) else accepted
+
+    def _accept(self, request: HttpRequest) -> str | HttpResponseBase:
+        """Returns the id of an attempt that is to run, and otherwise the reply."""
         message = Message.take_from(request)
         if not message.is_signed(self.options.secrets):
             return Reply(403, "bad-signature", "Give the gateway and the service the same NEBIS_RECEIPTS_SECRET.")
@@ -81,7 +95,7 @@ class Entry:
         if message.action == "run":
             restore_path(request, message.path)
             request.META[HAS_RECEIPT] = True
-            return self._run(request, message.attempt)
+            return message.attempt
         try:
             if message.action == "table":
                 return TableReply(self.options)
@@ -114,8 +128,6 @@ def view_of_reserved_path(urlconf: Any) -> Callable[..., Any] | None:
         return None
 
 
-def refuse_catch_all(request: HttpRequest, view: Callable[..., Any]) -> None:
-    if view is view_of_reserved_path(getattr(request, "urlconf", settings.ROOT_URLCONF)):
-        raise ReceiptError(f"The view {name_of(view)} serves every path, so a version without the middleware would run "
-                           "it without a receipt. It was not called. Give it a narrower pattern, or remove `receipts` "
-                           "from its route.")
+def serves_every_path(request: HttpRequest, view: Callable[..., Any]) -> bool:
+    """A version without the middleware would run such a view for the gateway's requests, and write no receipt."""
+    return view is view_of_reserved_path(getattr(request, "urlconf", settings.ROOT_URLCONF))

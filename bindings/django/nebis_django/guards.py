@@ -10,9 +10,9 @@ from asgiref.sync import iscoroutinefunction
 from django.db import OperationalError, connections, transaction
 
 from .catalog import Catalog
-from .entry import ReceiptError, name_of
+from .entry import ReceiptError, name_of, warn_once
 from .options import Options, database_alias
-from .statements import ENDING, WRITING, Kind, text_of, without_quoted
+from .statements import ENDING, WRITING, Kind, readings_of, text_of
 from .table import MYSQL_DEADLOCK
 
 View = TypeVar("View", bound=Callable[..., Any])
@@ -78,7 +78,7 @@ class StatementGuard:
         text = text_of(sql, connection)
         if connection.alias != self.options.database:
             is_repeatable = connection.alias in self.options.repeatable_databases
-            if not is_repeatable and WRITES.search(without_quoted(text, connection.vendor)):
+            if not is_repeatable and any(map(WRITES.search, readings_of(text, connection.vendor))):
                 raise self._refuse(f"A retry would repeat this write to the database {connection.alias!r}. Move it "
                                    "into transaction.on_commit(), or allow it in NEBIS_RECEIPTS_REPEATABLE_DATABASES.")
             return execute(sql, params, many, context)
@@ -86,6 +86,9 @@ class StatementGuard:
         if Kind.BEGIN in kinds or not ENDING.isdisjoint(kinds):
             raise self._refuse("A request with a receipt must not begin or end a transaction in SQL. "
                                "Use transaction.atomic(), or WatchingMiddleware.")
+        if Kind.LASTING in kinds:
+            warn_once("A request has written to a table without transactions, such as a MyISAM table. A retry repeats "
+                      "that write. Convert the table to InnoDB, or use WatchingMiddleware.")
         if self.lost_deadlock or (connection.vendor == "sqlite" and not connection.connection.in_transaction):
             # A database error, because Django expects one if it cannot return to a savepoint.
             raise OperationalError("The request's transaction has ended, so this statement would have no receipt.")

@@ -8,7 +8,7 @@ from django.http import HttpRequest, HttpResponseBase
 
 from .catalog import catalog_of
 from .declarations import declaration_of
-from .entry import HAS_RECEIPT, Entry, ReceiptError, logger, name_of, refuse_catch_all
+from .entry import HAS_RECEIPT, Entry, ReceiptError, logger, name_of, serves_every_path, warn_once
 from .guards import guarded_statements, require_one_transaction
 from .table import Table
 from .wire import ACKNOWLEDGEMENT, WRITES, Reply, kept_parts
@@ -20,7 +20,9 @@ class ReceiptMiddleware(Entry):
     def process_view(self, request: HttpRequest, view: Callable[..., Any], *_: object) -> None:
         if HAS_RECEIPT not in request.META:
             return
-        refuse_catch_all(request, view)
+        if serves_every_path(request, view):
+            warn_once(f"The view {name_of(view)} serves every path, so a version without the middleware would run it "
+                      "without a receipt, and a retry could run it again. Give it a narrower pattern.")
         if declaration_of(request, view, self.options):
             raise ReceiptError(f"The view {name_of(view)} declares its effects, which needs WatchingMiddleware in "
                                "place of ReceiptMiddleware. It was not called.")

@@ -147,16 +147,24 @@ class Table:
         with contextlib.ExitStack() as stack:
             if self.connection.vendor == "mysql":
                 (before,), = self._rows("SELECT @@innodb_lock_wait_timeout")
-                stack.callback(self._change, f"SET innodb_lock_wait_timeout = {before}")
+                stack.callback(self._restore, f"SET innodb_lock_wait_timeout = {before}")
                 self._change("SET innodb_lock_wait_timeout = 1")
             elif self.connection.vendor == "sqlite":
                 (before,), = self._rows("PRAGMA busy_timeout")
-                stack.callback(self._change, f"PRAGMA busy_timeout = {before}")
+                stack.callback(self._restore, f"PRAGMA busy_timeout = {before}")
                 self._change("PRAGMA busy_timeout = 1000")
             with transaction.atomic(self.connection.alias, durable=True):
                 if self.connection.vendor == "postgresql":
                     self._change("SET LOCAL lock_timeout = '1s'")
                 yield
+
+    def _restore(self, sql: str) -> None:
+        """The application must not get its connection back with another setting."""
+        try:
+            self._change(sql)
+        except BaseException:
+            self.connection.close()
+            raise
 
     def _identity_and_horizon(self) -> tuple[Any, ...]:
         return next(iter(self._rows(f"SELECT identity, horizon FROM {self.name} WHERE id = 'table'")), ())

@@ -11,23 +11,38 @@ import { objection, WatchedRow } from "./table";
 import { ACKNOWLEDGEMENT, NO_WRITES } from "./wire";
 
 const OUTCOME = "Idempotency-Outcome";
-const RETRY_STATUSES = [401, 407, 408, 425, 429];
+export const RETRY_STATUSES = [401, 407, 408, 425, 429];
 /** No privilege, a read-only transaction, or no such table. */
 const WRONG_PLACE = ["42501", "25006", "42P01"];
 const MAX_TURN_MILLIS = 1000;
 const MAX_LATE_COMMIT_MILLIS = 250;
 const ignore = () => undefined;
 
-async function within(millis: number, work: Promise<unknown>): Promise<void> {
+export async function within(millis: number, work: Promise<unknown>): Promise<void> {
   const timer = new AbortController();
   await Promise.race([work, sleep(millis, undefined, { signal: timer.signal }).catch(ignore)]);
   timer.abort();
+}
+
+/** GraphQL reports its errors with the status 200. */
+function reportsFailure({ status, body }: Content): boolean {
+  try {
+    const { errors } = JSON.parse(body.toString()) as { errors?: unknown };
+    return status >= 400 || (Array.isArray(errors) && errors.length > 0);
+  } catch {
+    return status >= 400;
+  }
 }
 
 /** One attempt in the watching form: its row, and what that allows its response to say. */
 export class Attempt implements Writer {
   /** It is true from the first try to commit the row, whose result may be unknown. */
   mayHaveRow = false;
+  /** One of its statements might have written, or has failed transiently. */
+  hasTried = false;
+  private hasFailedTransiently = false;
+  /** The commit of its row, after it has done something whose writes may go unnoticed. */
+  private blindMark?: Promise<void>;
   private hasRow = false;
   /** A response without writes is stored, and no retry will follow it. */
   private isStoredForGood = false;
@@ -54,7 +69,21 @@ export class Attempt implements Writer {
     return this.catalog.harmless;
   }
 
+  noteTransientFailure(): void {
+    this.hasTried = this.hasFailedTransiently = true;
+  }
+
+  /** From now on it counts as external. */
+  loseSight(): Promise<void> {
+    this.blindMark ??= this.commitRow().catch((error: unknown) => {
+      if (this.refusal) throw error;
+      return this.commitRow();
+    });
+    return this.blindMark;
+  }
+
   track(): () => void {
+    this.hasTried = true;
     let finish!: () => void;
     const work = new Promise<void>((resolve) => (finish = resolve));
     this.unfinished.add(work);
@@ -101,7 +130,11 @@ export class Attempt implements Writer {
   }
 
   /** Stores the response if that is possible, and returns what is sent. */
-  async finish(content: Content, onError: (error: unknown) => void): Promise<Content> {
+  async finish(response: Content, onError: (error: unknown) => void): Promise<Content> {
+    await this.blindMark?.catch(onError);
+    // Without its row, the table would deny writes that nobody has seen.
+    const isUnmarked = this.blindMark && !this.hasRow && response.status >= 500 && !headerOf(response, OUTCOME);
+    const content = isUnmarked ? withHeader(response, OUTCOME, "unknown") : response;
     const stated = headerOf(content, OUTCOME);
     if (content.status >= 500 && stated !== "final") {
       if (stated === "not-executed" && this.mayHaveRow) await this.withdraw().catch(onError);
@@ -161,7 +194,8 @@ export class Attempt implements Writer {
 
   /** Returns nothing if a late write has committed the row first. */
   private async storeUnwritten(content: Content): Promise<Content | undefined> {
-    const unwritten = withHeader(content, ...NO_WRITES);
+    const mayPass = this.hasFailedTransiently && !headerOf(content, OUTCOME) && reportsFailure(content);
+    const unwritten = withHeader(mayPass ? withHeader(content, OUTCOME, "not-executed") : content, ...NO_WRITES);
     if (!(await this.query(this.row.insertSigned(unwritten))).rowCount) {
       await this.commitRow();
       return undefined;
@@ -169,7 +203,7 @@ export class Attempt implements Writer {
     this.mayHaveRow = false;
     const invitesRetry =
       RETRY_STATUSES.includes(content.status) ||
-      headerOf(content, OUTCOME) === "not-executed" ||
+      headerOf(unwritten, OUTCOME) === "not-executed" ||
       (content.status >= 400 && headerOf(content, "Retry-After") !== undefined);
     this.isStoredForGood = !invitesRetry; // otherwise the signed row refuses later writes
     return unwritten;

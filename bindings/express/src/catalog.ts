@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { Pool } from "pg";
+import type { Queryable } from "./table";
 
 const LIFETIME_MILLIS = 60_000;
 const HARMLESS_VOLATILE =
@@ -27,7 +27,7 @@ export interface Catalog {
   readAt: number;
 }
 
-async function read(pool: Pool): Promise<Catalog> {
+async function read(pool: Queryable): Promise<Catalog> {
   const readAt = performance.now();
   const { rows } = await pool.query<Partial<Record<string, string | null>>>(QUERY);
   const { table, role, state, harmless } = rows[0] ?? {};
@@ -37,7 +37,7 @@ async function read(pool: Pool): Promise<Catalog> {
 }
 
 /** Returns a function that reads the catalog at most once a minute. */
-export function cachedCatalog(pool: Pool): () => Promise<Catalog> {
+export function cachedCatalog(pool: Queryable): () => Promise<Catalog> {
   let catalog: Promise<Catalog> | undefined;
   let expiry = 0;
   return () => {

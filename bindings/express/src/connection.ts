@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { EventEmitter } from "node:events";
 import type { Client, QueryResult } from "pg";
+import { ReceiptError } from "./error";
 import { endsTransaction, type Kind, kindsOf, mayWrite } from "./statements";
 
+/** A lost connection, a deadlock or conflict, a lack of resources, a lock's time-out, or a cancelled statement. */
+const TRANSIENT = /^(08|40|53|55P03|57)/;
 const ignore = () => undefined;
+const isFromServer = (error: unknown) => error instanceof Error && "severity" in error;
 
 /** An attempt whose writes must not become durable without its row. */
 export interface Writer {
@@ -16,6 +20,8 @@ export interface Writer {
   prepareCommit(connection: Connection): Promise<(hasCommitted: boolean) => void>;
   /** Tells of a statement under way, or of an open transaction with a write. The result is called at its end. */
   track?(): () => void;
+  /** One of its statements has failed for a reason that says nothing about the request. */
+  noteTransientFailure?(): void;
 }
 
 export interface Statement {
@@ -23,6 +29,8 @@ export interface Statement {
   writer?: Writer;
   /** A cursor or a stream is read after `send` has resolved, so no commit may follow it at once. */
   isStream: boolean;
+  /** If the statement may write, it waits for this first. */
+  barrier?: Promise<unknown>;
   send: () => Promise<unknown>;
 }
 
@@ -32,8 +40,12 @@ export interface Statement {
  * PostgreSQL itself says whether a transaction is open. A single write outside of one is sent in a transaction of its
  * own, which it would have had anyway. So a write that fails leaves no row. For what cannot run in a transaction,
  * the row commits first.
+ *
+ * If the server does not confirm a statement that was added here, the connection is closed, so no pool lends it again.
  */
 export class Connection {
+  /** The attempt that has sent the latest statement. */
+  sender?: Writer;
   private status = "I"; // idle; "T" is in a transaction, and "E" in a failed one
   private queue: Promise<unknown> = Promise.resolve();
   private pending = 0;
@@ -42,11 +54,24 @@ export class Connection {
   constructor(
     readonly client: Client,
     /** Sends a statement past this class. */
-    readonly sql: (text: string) => Promise<QueryResult | QueryResult[]>,
+    private readonly sendDirectly: (text: string) => Promise<QueryResult | QueryResult[]>,
   ) {
     const socket = client.connection as EventEmitter;
     socket.prependListener("readyForQuery", ({ status }: { status: string }) => (this.status = status));
+    socket.prependListener("errorMessage", ({ code }: { code?: string }) => {
+      if (TRANSIENT.test(code ?? "")) this.sender?.noteTransientFailure?.();
+    });
     socket.once("end", () => this.forgetWriters());
+  }
+
+  /** Sends a statement of the middleware. With `mustSucceed`, an error of the server closes the connection too. */
+  async sql(text: string, { mustSucceed = false } = {}): Promise<QueryResult | QueryResult[]> {
+    try {
+      return await this.sendDirectly(text);
+    } catch (error) {
+      if (mustSucceed || !isFromServer(error)) this.destroy();
+      throw error;
+    }
   }
 
   /** While this is true, every statement must pass through `run`. */
@@ -58,11 +83,17 @@ export class Connection {
   run(statement: Statement): Promise<unknown> | undefined {
     const kinds = kindsOf(statement.text, statement.writer?.harmless);
     const writer = kinds.some(mayWrite) ? statement.writer : undefined;
-    if (!writer && !this.isBusy) return undefined;
+    const barrier = kinds.some(mayWrite) ? statement.barrier : undefined;
+    if (!writer && !barrier && !this.isBusy) return undefined;
     const finish = writer?.track?.();
     this.pending++;
     const result = this.queue
+      .then(() => barrier)
       .then(() => this.step(kinds, { ...statement, writer }))
+      .catch((error: unknown) => {
+        if (!isFromServer(error) && !(error instanceof ReceiptError)) statement.writer?.noteTransientFailure?.();
+        throw error;
+      })
       .finally(() => {
         this.pending--;
         finish?.();
@@ -99,11 +130,11 @@ export class Connection {
   }
 
   private async inOwnTransaction(writer: Writer, send: Statement["send"]): Promise<unknown> {
-    await this.sql("BEGIN");
+    await this.sql("BEGIN", { mustSucceed: true });
     this.addWriter(writer);
     try {
       const result = await this.orRollBack(send());
-      await this.commit(() => this.sql("COMMIT"));
+      await this.commit(() => this.orRollBack(this.sql("COMMIT")));
       return result;
     } finally {
       this.forgetWriters();
@@ -129,9 +160,15 @@ export class Connection {
     try {
       return await work;
     } catch (error) {
-      await this.sql("ROLLBACK").catch(ignore);
+      await this.sql("ROLLBACK", { mustSucceed: true }).catch(ignore);
       throw error;
     }
+  }
+
+  /** Knex learns of a closed connection only by this event, which pg itself emits a little later. */
+  private destroy(): void {
+    this.client.end().catch(ignore);
+    this.client.emit("end");
   }
 
   private addWriter(writer: Writer): void {

@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 import { AsyncLocalStorage, AsyncResource } from "node:async_hooks";
-import { type Client, type ClientConfig, Pool, type QueryConfig, type QueryResult } from "pg";
+import type { Client, Pool, QueryConfig, QueryResult } from "pg";
 import { type Catalog, cachedCatalog } from "./catalog";
 import { type Observer, observeQueries } from "./driver";
-import { ReceiptError } from "./error";
+import { causesOf, ReceiptError } from "./error";
+import { type Factory, factoryOf, noteConnection } from "./factories";
+import { isOwnWork, OwnPool } from "./own-pool";
 
-const MAX_CONNECTIONS = 4;
-const MAX_WAIT_MILLIS = 10_000;
 const METHODS = ["raw", "execute", "query"];
+/** PgBouncer, and pg itself, have no SQLSTATE for these. */
+const REFUSED_LOGIN = /^SASL|password authentication failed|password must be a string/i;
 
 interface Probe {
   client?: Client;
@@ -15,10 +17,7 @@ interface Probe {
 }
 
 const probes = new AsyncLocalStorage<Probe>();
-const lastConnected = new Map<string, Client>();
-const ownPasswords = new WeakSet();
 const placeOf = ({ host, port, database }: Client) => JSON.stringify([host, port, database]);
-const loginOf = (client: Client) => placeOf(client) + String(client.user);
 const observer: Observer = {
   writerOf(client) {
     const probe = probes.getStore();
@@ -30,55 +29,50 @@ const observer: Observer = {
     if (probe) probe.pool = pool;
   },
   onConnect(client) {
-    if (ownPasswords.has(Object(client.password) as object)) return; // the middleware's client has no password to copy
-    if (lastConnected.has(loginOf(client))) lastConnected.set(loginOf(client), client);
+    if (!isOwnWork()) noteConnection(client);
   },
 };
 
-/** Returns a function that sends a statement through a pg pool, or through Sequelize, Knex, TypeORM or Drizzle. */
+/** Returns a function that sends a statement through a pg pool, or through Sequelize, Knex, TypeORM, Drizzle or MikroORM. */
 export function senderOf(db: unknown): (text: string) => Promise<unknown> {
   const methods = Object(db) as Partial<Record<string, (text: string) => unknown>>;
   const name = METHODS.find((one) => typeof methods[one] === "function");
   if (!name) {
     throw new ReceiptError(
-      "Call watchReceipts(app, db) with the object through which the handlers write: a pg.Pool, a Sequelize or Knex " +
-        "instance, or TypeORM's DataSource.",
+      "Call watchReceipts(app, db) with the object through which the handlers write: a pg.Pool, a Sequelize, Knex or " +
+        "Drizzle instance, TypeORM's DataSource, or MikroORM's entity manager.",
     );
   }
   return async (text) => await methods[name]?.(text);
 }
 
-function settingsOf(client: Client, pool?: Pool): ClientConfig {
-  // Neither object lists its password.
-  if (pool) return { ...pool.options, password: pool.options.password };
-  const { connectionParameters } = client as Client & { connectionParameters: ClientConfig };
-  lastConnected.set(loginOf(client), client);
-  // The application may get a new token for each connection.
-  const password = () => lastConnected.get(loginOf(client))?.password ?? "";
-  ownPasswords.add(password);
-  return { ...connectionParameters, password };
+/** Waiting does not cure a refused login, unlike a server that is down, starting or full. */
+function explainRefusedLogin(error: unknown): never {
+  const refusal = causesOf(error).find(
+    (one) => ("code" in one && /^28[0P]0\d$/.test(String(one.code))) || REFUSED_LOGIN.test(one.message),
+  );
+  throw refusal ? new ReceiptError(`The database has refused the login: ${refusal.message}`, { cause: error }) : error;
 }
 
 /** The application's database, with a few connections that its requests cannot use up. */
 export class Database {
-  readonly pool: Pool;
+  readonly pool: OwnPool;
   readonly catalog: () => Promise<Catalog>;
   private readonly place: string;
   private readonly noRequest = new AsyncResource("nebis-express");
 
-  private constructor(client: Client, applicationsPool?: Pool) {
-    const limits = { min: 0, max: MAX_CONNECTIONS, connectionTimeoutMillis: MAX_WAIT_MILLIS, allowExitOnIdle: true };
-    this.pool = new Pool({ ...settingsOf(client, applicationsPool), ...limits });
-    this.pool.on("error", () => undefined); // the pool replaces an idle connection that has broken
+  private constructor(client: Client, factory: Factory) {
+    this.pool = new OwnPool(factory);
     this.catalog = cachedCatalog(this.pool);
     this.place = placeOf(client);
   }
 
-  /** Proves that the application's statements are seen, each in the context of its sender. */
-  static async find(send: (text: string) => Promise<unknown>): Promise<Database> {
+  /** Proves that the application's statements are seen, each in the context of its sender, and tries the login. */
+  static async find(db: object): Promise<Database> {
+    const send = senderOf(db);
     observeQueries(observer);
     const tries: Probe[] = [{}, {}];
-    await Promise.all(tries.map((probe) => probes.run(probe, send, "SELECT 1")));
+    await Promise.all(tries.map((probe) => probes.run(probe, send, "SELECT 1"))).catch(explainRefusedLogin);
     const [{ client, pool } = {}] = tries;
     if (!client || tries.some((probe) => !probe.client)) {
       throw new ReceiptError(
@@ -86,7 +80,9 @@ export class Database {
           "so writes would go unnoticed. Use the package `pg`, without pg-native, and keep it out of any bundle.",
       );
     }
-    return new Database(client, pool);
+    const database = new Database(client, factoryOf(db, client, pool));
+    await database.query("SELECT 1").catch(explainRefusedLogin);
+    return database;
   }
 
   isReachedBy(client: Client): boolean {

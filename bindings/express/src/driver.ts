@@ -22,6 +22,8 @@ interface QueryObject {
 export interface Observer {
   /** Is called for each query, in its caller's context. */
   writerOf(client: Client): Writer | undefined;
+  /** Returns what every write must wait for, whatever its context. */
+  barrier?(): Promise<unknown> | undefined;
   onConnect?(client: Client): void;
   onPoolUse?(pool: Pool): void;
 }
@@ -51,8 +53,10 @@ function watchQuery(client: Client, real: Method, args: unknown[]): unknown {
     connections.set(client, connection);
   }
   const current = [...observers].map((observer) => observer.writerOf(client)).find(Boolean);
+  const barrier = [...observers].map((observer) => observer.barrier?.()).find(Boolean);
   const [first, ...rest] = args;
-  if (!first || (!current && !connection.isBusy)) return real.apply(client, args);
+  connection.sender = current;
+  if (!first || (!current && !barrier && !connection.isBusy)) return real.apply(client, args);
 
   const query: QueryObject = typeof first === "string" ? { text: first } : first;
   const isStream = typeof query.submit === "function";
@@ -64,8 +68,10 @@ function watchQuery(client: Client, real: Method, args: unknown[]): unknown {
       ? void real.call(client, first, callback)
       : real.call(client, query.callback ? { ...query, callback: undefined } : first, values));
   const writer = current?.needsRow ? current : undefined;
-  const isWatched = writer !== undefined || connection.isBusy;
-  const result = isWatched ? connection.run({ text: textOf(client, query), writer, isStream, send }) : undefined;
+  const isWatched = writer !== undefined || barrier !== undefined || connection.isBusy;
+  const result = isWatched
+    ? connection.run({ text: textOf(client, query), writer, isStream, barrier, send })
+    : undefined;
   if (!result) return real.apply(client, args.map(inCallersContext));
   if (isStream) {
     if (callback) query.callback ??= callback;

@@ -2,10 +2,9 @@
 // The part that both forms share: it takes the gateway's requests before all middleware, and answers its questions.
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Application } from "express";
-import type { Pool } from "pg";
 import { ReceiptError } from "./error";
 import type { Settings } from "./options";
-import { cleanUp, close, describe } from "./table";
+import { cleanUp, close, describe, type Queryable } from "./table";
 import { isSigned, isWellFormed, type Message, reply, takeMessage } from "./wire";
 
 type Handle = (req: IncomingMessage, res: ServerResponse, next?: unknown) => void;
@@ -14,9 +13,11 @@ export interface Form {
   name: string;
   settings: Settings;
   /** Returns the pool for the statements on the table. */
-  pool(): Promise<Pool>;
+  pool(): Promise<Queryable>;
   /** Runs a callback outside of every request's context. */
   outside<T>(callback: () => T): T;
+  /** Passes a request without a receipt to the application. */
+  runWithoutReceipt?(handle: () => void): void;
   /** `handle` passes the request to the application. */
   run(message: Message, req: IncomingMessage, res: ServerResponse, handle: () => void): Promise<void>;
 }
@@ -60,7 +61,8 @@ export function install(app: Application, form: Form): void {
     const message = takeMessage(req);
     const pass = () => handle(req, res, next);
     if (!message) {
-      pass();
+      if (form.runWithoutReceipt) form.runWithoutReceipt(pass);
+      else pass();
       return;
     }
     form

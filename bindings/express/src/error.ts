@@ -9,6 +9,13 @@ export function hasSqlState(error: unknown, ...states: string[]): boolean {
   return error instanceof Error && "code" in error && states.includes(String(error.code));
 }
 
+/** Returns an error and those that database layers have wrapped in it. */
+export function causesOf(error: unknown, depth = 8): Error[] {
+  if (!(error instanceof Error) || depth === 0) return [];
+  const { cause, original, driverError } = error as Error & { original?: unknown; driverError?: unknown };
+  return [error, ...causesOf(cause ?? original ?? driverError, depth - 1)];
+}
+
 const MAX_REPORTS = 1000;
 
 /** Reports each mistake in the set-up once. */

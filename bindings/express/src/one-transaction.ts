@@ -14,8 +14,8 @@ import { objection } from "./table";
 import { reply } from "./wire";
 
 const SERVES_EVERY_PATH =
-  "This handler serves every path, so a version without the middleware would run it without a receipt. It was not " +
-  "called. Give it a route with a path, or remove `receipts` from the gateway's route.";
+  "A handler serves every path, so a version without the middleware would run it without a receipt, and a retry " +
+  "could run it again. Give it a route with a path.";
 
 export interface Receipts {
   /** Runs a handler in one transaction, with or without the gateway. An error or a 5xx rolls it back. */
@@ -62,10 +62,9 @@ export function receipts(app: Application, pool: Pool, options: Options = {}): R
       const passesOn = handler.length > 2; // middleware and routers take `next`
       const wrapped: typeof handler = (req, res, next) => {
         if (!passesOn && requestsWithReceipts.has(req) && servesEveryPath(app, req.method ?? "", wrapped)) {
-          next(new ReceiptError(SERVES_EVERY_PATH));
-        } else {
-          requests.runHandler(req, res, next, (leave) => handler(req, res, leave)).catch(next);
+          requests.reports.once(wrapped, SERVES_EVERY_PATH);
         }
+        requests.runHandler(req, res, next, (leave) => handler(req, res, leave)).catch(next);
       };
       requests.wrappedHandlers.add(wrapped);
       return wrapped;

@@ -3,6 +3,7 @@ import assert from "node:assert";
 import { AsyncLocalStorage } from "node:async_hooks";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Client, Pool } from "pg";
+import { type MarkFinder, watchBlindSpots } from "./blind-spots";
 import { type Catalog, cachedCatalog } from "./catalog";
 import type { Writer } from "./connection";
 import type { Observer } from "./driver";
@@ -35,8 +36,9 @@ export class Requests implements Observer {
   readonly wrappedHandlers = new WeakSet();
   private readonly places: Places;
   private readonly running = new WeakMap<IncomingMessage, Scope>();
-  private readonly reports: Reports;
+  readonly reports: Reports;
   private readonly catalog: () => Promise<Catalog>;
+  private readonly blindMarks = new WeakMap<Transaction, Promise<void>>();
 
   constructor(
     private readonly pool: Pool,
@@ -48,13 +50,26 @@ export class Requests implements Observer {
     joinPool(pool, this.scopes);
   }
 
-  writerOf(client: Client): Writer | undefined {
+  writerOf(client?: Client): Writer | undefined {
     const scope = this.scopes.getStore();
     const receipt = scope?.transaction.receipt;
     if (!receipt || !scope.isHandler() || Object.is(client, scope.transaction.client)) return undefined;
     const { attempt, catalog } = receipt;
     return new OtherPools(scope, attempt, catalog.harmless, (work) => this.scopes.run(undefined, work, this.pool));
   }
+
+  /** What may go unnoticed counts like a write on another connection. */
+  private readonly findMark: MarkFinder = () => {
+    const transaction = this.scopes.getStore()?.transaction;
+    const writer = this.writerOf();
+    if (!transaction?.isOpen || !writer?.needsRow) return undefined;
+    return (remedy) => {
+      this.reports.once(remedy, remedy);
+      const mark = this.blindMarks.get(transaction) ?? writer.commitRow();
+      this.blindMarks.set(transaction, mark);
+      return mark;
+    };
+  };
 
   /** Returns no scope if the attempt may not run. */
   begin(req: IncomingMessage, res: ServerResponse, attempt?: string): Promise<Scope | undefined> {
@@ -63,6 +78,7 @@ export class Requests implements Observer {
       const transaction = new Transaction(await this.places.connect(), receipt);
       if (!(await transaction.open())) return undefined;
       const scope = { transaction, isHandler: () => Reflect.has(req, "route") && !this.hasWrappedHandler(req) };
+      if (receipt) void transaction.outcome.then(watchBlindSpots(this.findMark));
       this.running.set(req, scope);
       keepContext(req, (emit) => this.scopes.run(this.running.get(req), emit));
       this.complete(req, res, transaction).catch((error: unknown) => {
@@ -124,6 +140,7 @@ export class Requests implements Observer {
     void transaction.outcome.then(() => clearTimeout(timer));
 
     let content = await held.content;
+    await this.blindMarks.get(transaction)?.catch(onError);
     if (transaction.refusal) {
       onError(transaction.refusal);
       if (content.status < 500) content = FAILURE;

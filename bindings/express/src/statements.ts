@@ -4,9 +4,18 @@
 /** A `write` can run inside a transaction. An `other` may write too, but can commit by itself or refuse to run in one. */
 export type Kind = "read" | "write" | "other" | "begin" | "commit" | "rollback";
 
-const QUOTED = /--[^\n]*|\/\*.*?\*\/|\be'(?:[^'\\]|\\.|'')*'|'[^']*'|"[^"]*"|(\$(?:[a-z_]\w*)?\$).*?\1/gis;
+const ESCAPED = String.raw`'(?:[^'\\]|\\.|'')*'`;
+const DOLLARS = String.raw`(\$(?:[\p{L}_][\p{L}\p{N}_]*)?\$).*?\1`;
+/** Matches a quote that is never closed, too. */
+const quotedWith = (plain: string) =>
+  String.raw`--[^\n\r]*|/\*|(?<![\p{L}\p{N}_$])(?:[eE]${ESCAPED}|${DOLLARS})|${plain}|"[^"]*"|['"]`;
+/** The second is for a session with `standard_conforming_strings = off`. */
+const [STANDARD, WITH_ESCAPES] = ["'[^']*'", ESCAPED].map((plain) => new RegExp(quotedWith(plain), "gsu")) as [
+  RegExp,
+  RegExp,
+];
 const QUERY = /^(select|with|values|table|declare|explain)\b/;
-const CHANGE = /(?<!\bfor\s+(no\s+key\s+)?)\b(insert|update|delete|merge|into|execute|create)\b/;
+const CHANGE = /(?<!\.|\bfor\s+(no\s+key\s+)?)\b(insert|update|delete|merge|into|execute|create)\b/;
 const CALL = /(?<![\p{L}\p{N}_$])([\p{L}_][\p{L}\p{N}_$]*)\s*\(/gu;
 const KINDS: [RegExp, Kind[]][] = [
   [/^(set|reset|show|savepoint|release|rollback(\s+\w+)?\s+to|lock|fetch|move|close|deallocate)\b/, ["read"]],
@@ -18,9 +27,39 @@ const KINDS: [RegExp, Kind[]][] = [
   [/^(rollback|abort)\b/, ["rollback"]],
 ];
 
+/** Returns the position after a comment, which may contain others. */
+function endOfComment(text: string, start: number): number {
+  const marks = /\/\*|\*\//g;
+  marks.lastIndex = start;
+  for (let depth = 0, mark; (mark = marks.exec(text));) {
+    depth += mark[0] === "/*" ? 1 : -1;
+    if (depth === 0) return marks.lastIndex;
+  }
+  return text.length;
+}
+
+/** Removes comments and literals. Returns nothing if a quote is not closed. */
+function wordsOf(text: string, quoted: RegExp): string | undefined {
+  let words = "";
+  let end = (quoted.lastIndex = 0);
+  for (let match; (match = quoted.exec(text)); end = quoted.lastIndex) {
+    if (match[0].length === 1) return undefined;
+    if (match[0] === "/*") quoted.lastIndex = endOfComment(text, match.index);
+    words += text.slice(end, match.index) + (match[0].startsWith('"') ? " _quoted " : " ");
+  }
+  return (words + text.slice(end)).toLowerCase();
+}
+
 /** Returns the kinds of a text's statements. `harmless` has the keywords, and the functions that cannot write. */
 export function kindsOf(text: string, harmless: ReadonlySet<string> = new Set()): Kind[] {
-  const words = text.replace(QUOTED, (quoted) => (quoted.startsWith('"') ? " _quoted " : " ")).toLowerCase();
+  const [first, second] = (text.includes("\\") ? [STANDARD, WITH_ESCAPES] : [STANDARD])
+    .flatMap((quoted) => wordsOf(text, quoted) ?? [])
+    .map((words) => kindsOfWords(words, harmless));
+  if (!first) return ["write"]; // the server refuses it
+  return second?.some(mayWrite) && !first.some(mayWrite) ? [...first, "write"] : first;
+}
+
+function kindsOfWords(words: string, harmless: ReadonlySet<string>): Kind[] {
   return words.split(";").flatMap((part): Kind[] => {
     const statement = part.replace(/^[\s(]+/, "");
     if (!statement) return [];

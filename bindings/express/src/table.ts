@@ -2,7 +2,7 @@
 // The statements on the receipt table. Those that share a round trip cannot take parameters, so they contain the id.
 // It has passed isWellFormed, and holds only hex digits and hyphens.
 import { randomBytes } from "node:crypto";
-import type { Pool, QueryConfig } from "pg";
+import type { QueryConfig, QueryResult, QueryResultRow } from "pg";
 import type { Catalog } from "./catalog";
 import { hasSqlState, ReceiptError } from "./error";
 import type { Content } from "./response";
@@ -18,6 +18,11 @@ const UNDEFINED_TABLE = "42P01";
 const CONTENTION = ["55P03", "40001"];
 // Statements in one query are one transaction.
 const SHORT_WAIT = "SELECT set_config('lock_timeout', '1s', true)";
+
+/** Runs each statement on a free connection. */
+export interface Queryable {
+  query<Row extends QueryResultRow>(statement: string | QueryConfig, values?: unknown[]): Promise<QueryResult<Row>>;
+}
 
 /** For a migration, if the application's own user may not create tables. */
 export const CREATE_TABLE = `CREATE TABLE IF NOT EXISTS nebis_receipt (id varchar(60) COLLATE "C" PRIMARY KEY,
@@ -100,7 +105,7 @@ export class WatchedRow {
 }
 
 /** This commits before it looks for a tombstone, and `close` does the opposite. So one of them sees the other. */
-export async function markOtherWrite(pool: Pool, attempt: string): Promise<void> {
+export async function markOtherWrite(pool: Queryable, attempt: string): Promise<void> {
   await pool.query(
     `INSERT INTO nebis_receipt (id, status) VALUES ('${otherWritesOf(attempt)}', ${OPEN}) ON CONFLICT DO NOTHING`,
   );
@@ -109,14 +114,14 @@ export async function markOtherWrite(pool: Pool, attempt: string): Promise<void>
   }
 }
 
-async function readState(pool: Pool): Promise<{ identity?: string; horizon: number }> {
+async function readState(pool: Queryable): Promise<{ identity?: string; horizon: number }> {
   const { rows } = await pool.query<{ identity: string; horizon: unknown }>(
     "SELECT identity, horizon FROM nebis_receipt WHERE id = 'table'",
   );
   return { identity: rows[0]?.identity, horizon: Number(rows[0]?.horizon ?? 0) };
 }
 
-export async function describe(pool: Pool): Promise<object> {
+export async function describe(pool: Queryable): Promise<object> {
   let state = await readState(pool).catch(async (error: unknown) => {
     if (!hasSqlState(error, UNDEFINED_TABLE)) throw error;
     await pool
@@ -138,13 +143,13 @@ export async function describe(pool: Pool): Promise<object> {
 }
 
 /** Returns the reason why this table is no evidence for the attempt, if there is one. */
-export async function objection(pool: Pool, attempt: string): Promise<string | undefined> {
+export async function objection(pool: Queryable, attempt: string): Promise<string | undefined> {
   const { identity, horizon } = await readState(pool);
   if (identity !== identityOf(attempt)) return "other-table";
   return timeOf(attempt) < horizon ? "expired" : undefined;
 }
 
-export async function close(pool: Pool, id: string): Promise<object> {
+export async function close(pool: Queryable, id: string): Promise<object> {
   try {
     await pool.query(
       `${SHORT_WAIT}; INSERT INTO nebis_receipt (id, status) VALUES ('${id}', ${TOMBSTONE}) ON CONFLICT DO NOTHING`,
@@ -178,7 +183,7 @@ export async function close(pool: Pool, id: string): Promise<object> {
  * Deletes rows below the previous horizon, because an open that is under way may still see that one.
  * What takes too long is left to the next run.
  */
-export async function cleanUp(pool: Pool, retentionSeconds: number): Promise<void> {
+export async function cleanUp(pool: Queryable, retentionSeconds: number): Promise<void> {
   const deadline = performance.now() + MAX_CLEAN_UP_MILLIS;
   const wanted = now() - retentionSeconds;
   await pool.query(

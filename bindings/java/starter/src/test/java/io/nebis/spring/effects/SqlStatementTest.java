@@ -4,16 +4,21 @@ package io.nebis.spring.effects;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.nebis.spring.sql.ChangedRows;
 import io.nebis.spring.sql.Doubt;
 import io.nebis.spring.sql.ReadOnlyFunctions;
 import io.nebis.spring.sql.SqlDialect;
 import io.nebis.spring.sql.SqlStatement;
 import io.nebis.spring.sql.SqlStatement.Kind;
+import java.io.File;
+import java.io.IOException;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.mock.env.MockEnvironment;
 
@@ -54,6 +59,20 @@ class SqlStatementTest {
         // A session's settings decide which of these calls the function.
         assertThat(List.of("select '\\', pay(1) -- '", "select '\\'', pay(1) -- '"))
                 .allMatch(sql -> mayWrite(sql, SqlDialect.POSTGRES) && mayWrite(sql, SqlDialect.MYSQL));
+    }
+
+    /** The receipt middleware has the same cases, and its tests run them on the servers. */
+    @ParameterizedTest
+    @CsvSource({"postgresql, POSTGRES", "mysql, MYSQL"})
+    void theSharedCasesAgree(String name, SqlDialect dialect) throws IOException {
+        for (JsonNode one : new ObjectMapper().readTree(new File("../../../tests/receipts/statement_cases.json"))) {
+            String sql = one.get("sql").asText();
+            boolean writes = one.path("writes").toString().contains(name);
+            if (writes || one.path("reads").toString().contains(name)) {
+                assertThat(SqlStatement.of(sql, dialect).kind() == Kind.CHANGE || mayWrite(sql, dialect)).as(sql)
+                        .isEqualTo(writes);
+            }
+        }
     }
 
     @Test
