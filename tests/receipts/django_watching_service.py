@@ -1,6 +1,7 @@
 """The routes of `tools/check-receipts --form watching` and of django_watching_test.py. SETTINGS is JSON."""
 import asyncio
 import contextlib
+import contextvars
 import json
 import os
 import sys
@@ -184,6 +185,18 @@ async def start_task(request):
 
 
 @effects("database")
+def start_thread(request):
+    def save(name, delay):
+        time.sleep(delay)
+        insert(name)
+        connection.close()
+
+    arguments = save, request.GET["name"], float(request.GET["delay"])
+    threading.Thread(target=contextvars.copy_context().run, args=arguments).start()
+    return HttpResponse(status=201)
+
+
+@effects("database")
 def seat(request):
     with seats, transaction.atomic():
         if count(request.GET["name"]):
@@ -240,7 +253,8 @@ urlpatterns = [path("check/entries", effects("database")(entries)), path("check/
                path("check/marked", effects("external", marks_start=True)(entries)),
                path("check/echo/<path:rest>", echo), path("check/<action>", control), path("seat", seat),
                path("by-name", entries, name="by-name"), path("async", asynchronous), path("api", api_function),
-               path("task", start_task), path("viewset", Orders.as_view({"post": "create"})), re_path("", catch_all)]
+               path("task", start_task), path("thread", start_thread),
+               path("viewset", Orders.as_view({"post": "create"})), re_path("", catch_all)]
 
 get_application = get_asgi_application if sys.argv[1] == "asgi" else get_wsgi_application
 if "entry" not in connections[OWNER].introspection.table_names():

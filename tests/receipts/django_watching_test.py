@@ -51,6 +51,12 @@ class Cases:
         self.new_attempt()
         self.assertEqual(self.post(write="none", session=1).headers["Idempotency-Outcome"], "final")
 
+    def test_a_thread_may_write_while_the_response_is_stored(self):
+        for millis in range(20):
+            self.new_attempt()
+            self.assert_response(self.post("/thread", delay=millis / 2000), 201, "committed")
+            stage.wait_for("the row", lambda: self.state()["rows"])
+
     def test_a_refusal_before_an_external_view_may_free_the_key(self):
         response = self.post("/check/external", limited=1)
         self.assertEqual((response.status, response.headers["Nebis-Receipt-Writes"]), (429, "none"))

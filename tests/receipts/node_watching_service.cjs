@@ -62,6 +62,7 @@ const writes = {
   // All requests that wait for this tick continue in one batch of Bluebird's callbacks.
   bluebird: ({ name }) =>
     (tick ??= sleep(50).finally(() => (tick = undefined))).then(() => Bluebird.map([name], (one) => layer.add(one))),
+  "timed-out": ({ sql }) => otherPool.query({ text: sql, query_timeout: 50 }).catch(() => {}),
   "bluebird-only": () => Bluebird.resolve(),
   ...(process.env.PRISMA && require(process.env.PRISMA)),
   alone: ({ name }) => layer.add(name),

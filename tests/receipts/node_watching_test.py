@@ -85,6 +85,17 @@ class WatchedPg(Cases):
             self.assert_result(201, "committed", 1, write=write)
             self.assert_result(500, "unsigned", 1, write=write, after="fail")
 
+    def test_a_read_that_the_client_gives_up_is_a_transient_failure(self):
+        response = self.post(body=b'{"errors": [{}]}', write="timed-out", sql="SELECT pg_sleep(60)", status=200)
+        self.assertEqual((response.status, response.headers["Idempotency-Outcome"]), (200, "not-executed"))
+
+    def test_a_success_after_an_abandoned_write_is_reported(self):
+        self.post(write="timed-out", sql="INSERT INTO entry (name) SELECT 'late' FROM pg_sleep(1)", status=202)
+        self.assert_logged("has answered 202 after a write timed out")
+
+    def test_cancelling_a_statement_is_no_write(self):
+        self.assert_result(500, "closed", 0, write="none", after="sql-and-fail", sql="SELECT pg_cancel_backend(0)")
+
     def test_a_closed_attempt_cannot_use_a_cursor(self):
         self.assert_outcome("closed", 0)
         self.assert_response(self.post(write="cursor"), 503, "duplicate")

@@ -3,6 +3,7 @@
 import contextlib
 import json
 import secrets
+import threading
 from collections.abc import Iterator
 from contextvars import ContextVar
 from typing import Any, Literal
@@ -20,6 +21,7 @@ OUTCOME = "Idempotency-Outcome"
 RETRY_STATUSES = (401, 407, 408, 425, 429)
 WRONG_PLACE = ("42501", "25006")  # no privilege, or a read-only transaction
 POSTGRES_IDLE = 0
+MAX_STORE_WAIT_SECONDS = 1
 
 current: ContextVar["Attempt | None"] = ContextVar("nebis_attempt", default=None)
 # Tasks that a view has started keep this after the view has failed.
@@ -103,6 +105,8 @@ class Attempt:
         self.has_failed_transiently = False
         self.has_responded = False
         self.refusal: str | None = None
+        # Held while the response is stored. A thread that the view has started may make its first write meanwhile.
+        self.storing = threading.RLock()
 
     @property
     def needs_row(self) -> bool:
@@ -118,8 +122,10 @@ class Attempt:
             return
         had_row, self.may_have_row = self.may_have_row, True
         with self._table() as table:
-            self.has_row = table.open(self.id, self.owner) or table.is_open_for(self.id, self.owner)
-            if self.has_row:
+            if table.open(self.id, self.owner) or table.is_open_for(self.id, self.owner):
+                self.has_row = True
+                return
+            if not self._needs_row_after_response():
                 return
             self.may_have_row = had_row
             self.refusal = table.objection(self.id) or "duplicate"
@@ -129,7 +135,9 @@ class Attempt:
     def prepare_commit(self, connection: Any) -> None:
         """Makes sure that the row commits with the connection's transaction, or before it."""
         self.has_effect = True
-        if self.needs_row and not (connection.alias == self.options.database and self._insert_row(connection)):
+        if not self._needs_row_after_response(MAX_STORE_WAIT_SECONDS):  # on SQLite, storing waits for this transaction
+            return
+        if connection.alias != self.options.database or not self._insert_row(connection):
             self.commit_row()
 
     def withdraw(self) -> None:
@@ -146,7 +154,8 @@ class Attempt:
             if self.may_have_row and (not self.has_effect or (has_failed and stated == "not-executed")):
                 self.withdraw()
             if not has_failed and not self.refusal:
-                self._store(response, stated)
+                with self.storing:
+                    self._store(response, stated)
         except (Error, ReceiptError) as error:
             # The gateway stores the response too. If it is lost as well, the row or its absence still decides.
             logger.warning("The response could not be stored in its receipt: %s", error)
@@ -156,6 +165,23 @@ class Attempt:
         response[ACKNOWLEDGEMENT] = "committed" if not has_failed else "failed" if self.may_have_row else "rolled-back"
         return response
 
+    def _needs_row_after_response(self, max_wait_seconds: float = -1) -> bool:
+        """Waits for a response that is being stored, because its row may be the attempt's."""
+        if self.storing.acquire(timeout=max_wait_seconds):
+            self.storing.release()
+        return self.needs_row
+
+    def _sign(self, table: Table, response: HttpResponseBase) -> bool:
+        """Stores the response in the row of a write, if there is one."""
+        is_stated = response.has_header(OUTCOME)
+        response.setdefault(OUTCOME, "final")
+        if table.sign(self.id, int(response.status_code), *kept_parts(response), self.owner):
+            self.has_row = True
+        if not self.has_row and not is_stated:
+            del response[OUTCOME]
+        self.may_have_row = self.has_row
+        return self.has_row
+
     def _store(self, response: HttpResponseBase, stated: str) -> None:
         status = int(response.status_code)
         if response.streaming:
@@ -163,18 +189,18 @@ class Attempt:
             self.commit_row()  # the generator may yet write or fail, so a lost response holds the key
             return
         with self._table() as table:
-            if self.may_have_row:
-                response.setdefault(OUTCOME, "final")
-                if table.sign(self.id, status, *kept_parts(response), self.owner) or self.has_row:
-                    return
-                self.may_have_row = False
-                if not stated:
-                    del response[OUTCOME]
+            if self.may_have_row and self._sign(table, response):
+                return
             response[WRITES] = "none"
-            if self.has_failed_transiently and not stated and reports_failure(response):
+            may_pass = self.has_failed_transiently and not stated and reports_failure(response)
+            if may_pass:
                 response[OUTCOME] = stated = "not-executed"
             if not table.insert_signed(self.id, status, *kept_parts(response)):
-                self.refusal = table.objection(self.id) or "duplicate"
+                del response[WRITES]  # a late write may have committed its row first
+                if may_pass:
+                    del response[OUTCOME]
+                if not self._sign(table, response):
+                    self.refusal = table.objection(self.id) or "duplicate"
                 return
         invites_retry = (status in RETRY_STATUSES or stated == "not-executed"
                          or (status >= 400 and response.has_header("Retry-After")))
@@ -195,6 +221,8 @@ class Attempt:
                     raise
                 cursor.execute("ROLLBACK TO SAVEPOINT nebis")
                 return False
+            if not is_inserted and not self._needs_row_after_response():
+                return True
             if not is_inserted:  # another connection could wait for this transaction's locks
                 self.refusal = table.objection(self.id) or "duplicate"
                 raise ReceiptError("This request may be retried by now, so its transaction was rolled back.")

@@ -25,7 +25,7 @@ export async function within(millis: number, work: Promise<unknown>): Promise<vo
 }
 
 /** GraphQL reports its errors with the status 200. */
-function reportsFailure({ status, body }: Content): boolean {
+export function reportsFailure({ status, body }: Content): boolean {
   try {
     const { errors } = JSON.parse(body.toString()) as { errors?: unknown };
     return status >= 400 || (Array.isArray(errors) && errors.length > 0);
@@ -40,6 +40,7 @@ export class Attempt implements Writer {
   mayHaveRow = false;
   /** One of its statements might have written, or has failed transiently. */
   hasTried = false;
+  hasAbandonedWrite = false;
   private hasFailedTransiently = false;
   /** The commit of its row, after it has done something whose writes may go unnoticed. */
   private blindMark?: Promise<void>;
@@ -71,6 +72,10 @@ export class Attempt implements Writer {
 
   noteTransientFailure(): void {
     this.hasTried = this.hasFailedTransiently = true;
+  }
+
+  noteAbandonedWrite(): void {
+    this.hasAbandonedWrite = true;
   }
 
   /** From now on it counts as external. */

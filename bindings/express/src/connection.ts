@@ -22,6 +22,13 @@ export interface Writer {
   track?(): () => void;
   /** One of its statements has failed for a reason that says nothing about the request. */
   noteTransientFailure?(): void;
+  /** The client has given up on a single write, which was rolled back and might otherwise have committed. */
+  noteAbandonedWrite?(): void;
+}
+
+/** Notes a failure that the server has not reported, such as the client's time-out. */
+export function noteClientFailure(writer: Writer | undefined, error: unknown): void {
+  if (error && !isFromServer(error) && !(error instanceof ReceiptError)) writer?.noteTransientFailure?.();
 }
 
 export interface Statement {
@@ -91,7 +98,7 @@ export class Connection {
       .then(() => barrier)
       .then(() => this.step(kinds, { ...statement, writer }))
       .catch((error: unknown) => {
-        if (!isFromServer(error) && !(error instanceof ReceiptError)) statement.writer?.noteTransientFailure?.();
+        noteClientFailure(statement.writer, error);
         throw error;
       })
       .finally(() => {
@@ -133,7 +140,12 @@ export class Connection {
     await this.sql("BEGIN", { mustSucceed: true });
     this.addWriter(writer);
     try {
-      const result = await this.orRollBack(send());
+      const result = await this.orRollBack(
+        send().catch((error: unknown) => {
+          if (!isFromServer(error)) writer.noteAbandonedWrite?.();
+          throw error;
+        }),
+      );
       await this.commit(() => this.orRollBack(this.sql("COMMIT")));
       return result;
     } finally {

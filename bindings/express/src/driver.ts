@@ -2,7 +2,7 @@
 // Lets the middleware see the queries of every pg client in the process, whichever library has created it.
 import { AsyncResource } from "node:async_hooks";
 import pg, { type Client, type Pool, type QueryResult } from "pg";
-import { Connection, type Writer } from "./connection";
+import { Connection, noteClientFailure, type Writer } from "./connection";
 
 type Method = (this: unknown, ...args: unknown[]) => unknown;
 type Callback = (...args: unknown[]) => void;
@@ -46,6 +46,23 @@ function textOf(client: Client, query: QueryObject): string {
   return query.text ?? query.cursor?.text ?? parsedStatements?.[query.name ?? ""] ?? "unknown";
 }
 
+/** Sends a query as usual, and tells its attempt of a failure. */
+function sendRead(client: Client, real: Method, args: unknown[], writer: Writer | undefined): unknown {
+  const noting = (argument: unknown) =>
+    typeof argument !== "function"
+      ? argument
+      : (...results: unknown[]) => {
+          noteClientFailure(writer, results[0]);
+          (argument as Callback)(...results);
+        };
+  const result = real.apply(client, args.map(noting).map(inCallersContext));
+  if (!writer || !(result instanceof Promise)) return result;
+  return result.catch((error: unknown) => {
+    noteClientFailure(writer, error);
+    throw error;
+  });
+}
+
 function watchQuery(client: Client, real: Method, args: unknown[]): unknown {
   let connection = connections.get(client);
   if (!connection) {
@@ -72,7 +89,7 @@ function watchQuery(client: Client, real: Method, args: unknown[]): unknown {
   const result = isWatched
     ? connection.run({ text: textOf(client, query), writer, isStream, barrier, send })
     : undefined;
-  if (!result) return real.apply(client, args.map(inCallersContext));
+  if (!result) return sendRead(client, real, args, writer);
   if (isStream) {
     if (callback) query.callback ??= callback;
     result.catch((error: unknown) => query.handleError?.(error, client.connection));

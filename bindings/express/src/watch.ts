@@ -3,7 +3,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Application } from "express";
-import { Attempt, RETRY_STATUSES, within } from "./attempt";
+import { Attempt, reportsFailure, RETRY_STATUSES, within } from "./attempt";
 import { type MarkFinder, watchBlindSpots } from "./blind-spots";
 import { Database, senderOf } from "./database";
 import { type Observer, observeQueries } from "./driver";
@@ -83,6 +83,13 @@ function warnAfter({ attempt, route, reports, declaration, marksAtDeclaration }:
       `refusal of ${route}`,
       `${route} has answered ${sent.status} after effects("external"), so its retries get that response too. If a ` +
         "login check or a limit runs after the declaration, add { marksStart: true }, and await beginEffect().",
+    );
+  }
+  if (attempt.hasAbandonedWrite && !reportsFailure(sent)) {
+    reports.once(
+      `abandoned write of ${route}`,
+      `${route} has answered ${sent.status} after a write timed out. That write was rolled back, and retries get the ` +
+        "same response. Answer 503 after such a failure, so that the retry runs.",
     );
   }
   if (sent.status >= 400 || attempt.mayHaveRow || attempt.hasTried) return;
