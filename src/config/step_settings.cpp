@@ -138,22 +138,24 @@ bool can_end_request_by_refusal(const OperationSettings& step) {
     return can_be_refused && step.undoes.empty() && step.step_kind != StepKind::optional;
 }
 
-std::optional<Complaint> find_unstated_extent(Steps steps) {
+void find_unstated_extents(Steps steps, std::vector<Complaint>& found) {
     for (const OperationSettings* one : steps) {
         if (!one || one->undo_extent != UndoExtent::unstated) continue;
-        for (const std::string& effect : one->undoes)
-            for (const OperationSettings* other : steps)
-                if (other && other != one && undoes(*other, effect))
-                    return Complaint{"the steps '" + one->step + "' and '" + other->step + "' both undo '" + effect +
-                                         "', and '" + one->step + "' does not say how much of it",
-                                     "set its extent to `whole` if it reverses all of that effect, as a refund or its "
-                                     "fallback does, and to `part` if it is due beside the other step"};
+        for (const std::string& effect : one->undoes) {
+            const auto other = std::ranges::find_if(
+                steps, [&](const OperationSettings* step) { return step && step != one && undoes(*step, effect); });
+            if (other == steps.end()) continue;
+            found.push_back({"the steps '" + one->step + "' and '" + (*other)->step + "' both undo '" + effect +
+                                 "', and '" + one->step + "' does not say how much of it",
+                             "set its extent to `whole` if it reverses all of that effect, as a refund or its "
+                             "fallback does, and to `part` if it is due beside the other step"});
+            break;
+        }
     }
-    return std::nullopt;
 }
 
-std::optional<Complaint> find_open_database_step(Steps steps) {
-    if (std::ranges::count(steps, nullptr) > 0) return std::nullopt;  // one of those may undo it
+void find_open_database_steps(Steps steps, std::vector<Complaint>& found) {
+    if (std::ranges::count(steps, nullptr) > 0) return;  // one of those may undo it
     for (auto at = steps.begin(); at != steps.end(); ++at) {
         const OperationSettings& step = **at;
         const bool has_effect =
@@ -165,19 +167,27 @@ std::optional<Complaint> find_open_database_step(Steps steps) {
         const auto refusable =
             std::find_if(at + 1, steps.end(), [](const auto* later) { return can_end_request_by_refusal(*later); });
         if (refusable != steps.end())
-            return Complaint{"the database step '" + step.step + "' is listed before '" + (*refusable)->step +
+            found.push_back({"the database step '" + step.step + "' is listed before '" + (*refusable)->step +
                                  "', which can be refused, and nothing says what then becomes of its rows",
                              "list a step that `undoes` '" + step.step + "', or set `stays` on '" + step.step +
-                                 "' if its rows are meant to remain"};
+                                 "' if its rows are meant to remain, or make it a lookup if it only reads"});
     }
-    return std::nullopt;
 }
 
 }  // namespace
 
 std::optional<Complaint> find_undeclared_undo(std::span<const OperationSettings* const> steps) {
-    auto complaint = find_unstated_extent(steps);
-    return complaint ? complaint : find_open_database_step(steps);
+    std::vector<Complaint> found;
+    find_unstated_extents(steps, found);
+    find_open_database_steps(steps, found);
+    if (found.empty()) return std::nullopt;
+    Complaint all;
+    for (const Complaint& one : found) {
+        all.what.append(all.what.empty() ? "" : "; ").append(one.what);
+        if (all.hint.find(one.hint) == std::string::npos)
+            all.hint.append(all.hint.empty() ? "" : "; ").append(one.hint);
+    }
+    return all;
 }
 
 void inherit_from_parent(OperationSettings& step, const OperationSettings& parent) {

@@ -290,7 +290,8 @@ std::optional<Error> OperationRegistry::check_beside_other_steps(const Policy& r
     const auto settings = config::resolve(context_.settings, request);
     if (settings && settings->behaviours().counts_database_steps && !(running && running->has_run_steps))
         return Error(ErrorKind::misconfigured, "operation '" + request.operation + "': " + complaint->what, {},
-                     complaint->hint);
+                     complaint->hint)
+            .with_code("undo-undeclared");
     log_warning("configuration", request.operation, complaint->what + "; " + complaint->hint);
     return std::nullopt;
 }

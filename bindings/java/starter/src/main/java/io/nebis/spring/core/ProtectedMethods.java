@@ -151,16 +151,19 @@ final class ProtectedMethods {
     /** A test may start the steps' beans without any request. */
     private void registerSteps() {
         List<ProtectedMethod> requests = all().stream().filter(method -> !method.steps().isEmpty()).toList();
+        UndoQuestions questions = new UndoQuestions(requests);
         for (AdvisedMethod method : List.copyOf(methods.values())) {
             if (!(method instanceof StepMethod step)) {
                 continue;
             }
-            requests.stream().filter(request -> request.steps().contains(step.name())).forEach(step::of);
-            if (step.registered().isEmpty() && !requests.isEmpty()) {
+            List<ProtectedMethod> users = requests.stream().filter(one -> one.steps().contains(step.name())).toList();
+            users.forEach(request -> questions.register(step, request));
+            if (users.isEmpty() && step.registered().isEmpty() && !requests.isEmpty()) {
                 throw StartupChecks.refusal(step.method(), "no @Idempotent method lists the step '" + step.name()
                         + "'; add it to the steps of its request", null);
             }
         }
+        questions.check();
     }
 
     private static void checkSharing(ProtectedMethod method, ProtectedMethod other) {

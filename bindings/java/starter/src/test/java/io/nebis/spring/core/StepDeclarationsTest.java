@@ -93,6 +93,14 @@ class StepDeclarationsTest {
         public void checkout(String order) { }
     }
 
+    static class OtherRequests {
+        @Idempotent(bizType = "renew", keyExpression = "#order", scope = "public", steps = {"first", "second"})
+        public void renew(String order) { }
+
+        @Idempotent(bizType = "fee", keyExpression = "#order", scope = "public", steps = {"first", "third"})
+        public void fee(String order) { }
+    }
+
     static class Plain {
         @IdempotentStep(value = "third", effects = "external")
         public String third() {
@@ -173,6 +181,14 @@ class StepDeclarationsTest {
                     Contexts.inMemory(Database.class, bean, Request.class).properties(RULES)
                             .run("--nebis.idempotent.defaults=0.6").close();
                 });
+    }
+
+    @Test
+    void oneErrorNamesEveryOpenRequestAndAllThatShareTheStep() {
+        assertThatThrownBy(() -> Contexts.inMemory(Database.class, Wallet.class, Request.class, OtherRequests.class)
+                .properties(RULES).run()).hasMessageContainingAll("operation 'open'", "operation 'renew'", "lookup",
+                        "would apply to all of these requests: fee, open, renew")
+                .hasMessageNotContaining("cannot protect");
     }
 
     @Test
