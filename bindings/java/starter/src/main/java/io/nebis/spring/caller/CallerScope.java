@@ -4,14 +4,21 @@ package io.nebis.spring.caller;
 import io.nebis.jni.NativeOperation;
 import io.nebis.jni.Request;
 import io.nebis.jni.Sender;
-import io.nebis.spring.web.CurrentRequest;
+import io.nebis.spring.rpc.RpcRequest;
 import io.nebis.spring.web.InboundRequest;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
 
 /**
  * Tells the engine who makes a call. A known caller has its own keys. Any other caller shares them, so that a retry
  * with a refreshed token does not run again, and the engine binds the stored response to its sender.
  */
 public final class CallerScope {
+    private static final Log LOG = LogFactory.getLog(CallerScope.class);
+
+    private final AtomicBoolean hasWarned = new AtomicBoolean();
+    private final String operationName;
     private final Callers callers;
     private final String scope;
     private final boolean scopedByHeader;
@@ -28,6 +35,7 @@ public final class CallerScope {
      */
     public CallerScope(Callers callers, NativeOperation operation, boolean keepsDeclaredCaller,
                        boolean requiresNamedUser, boolean separatesRpcAccounts, boolean returnsNothing) {
+        operationName = operation.name();
         this.callers = callers;
         this.keepsDeclaredCaller = keepsDeclaredCaller;
         this.returnsNothing = returnsNothing;
@@ -50,11 +58,14 @@ public final class CallerScope {
             request.principal(found.stable().principal()).tenant(found.stable().tenant());
             return false;
         }
-        InboundRequest inbound = CurrentRequest.get();
+        InboundRequest inbound = RpcRequest.ofCaller();
         Sender sender = inbound.sender();
         boolean keepsKeys = keepsDeclaredCaller || signedToken || scopedByHeader;
         Caller used = keepsKeys ? found.stable() : found.recognized();
         request.principal(used.principal()).tenant(used.tenant());
+        if (perCaller && sender == null && used.principal() == null && used.tenant() == null) {
+            warnOfLostCaller();
+        }
         // With a sender, the engine adds its accounts, and ignores a previous caller that is the same.
         if (sender != null || !used.equals(found.declared())) {
             request.previousCaller(found.declared().principal(), found.declared().tenant());
@@ -67,5 +78,13 @@ public final class CallerScope {
         }
         return perCaller && !scopedByHeader && found.recognized().principal() == null && sender != null
                 && !inbound.isServiceCall();
+    }
+
+    private void warnOfLostCaller() {
+        if (!hasWarned.get() && RpcRequest.hasSeenCallers() && !hasWarned.getAndSet(true)) {
+            LOG.warn("Operation '" + operationName + "' was called without a caller, although remote calls name "
+                    + "theirs. If it does their work on another thread, one tenant can get another's result. Put the "
+                    + "tenant into its key, or call it on the call's own thread. Otherwise declare Scope.PUBLIC.");
+        }
     }
 }

@@ -38,8 +38,8 @@ public final class PassedKeyWarning implements ClusterFilter {
                         && request.notes().put(use, true) != null;
                 if (isSecondUse && reported.add(method)) {
                     LOG.warn("One request has called " + method + " twice, and Dubbo has passed its attachment '"
-                            + key.name() + "' on to both calls. If that method takes its key from there, the second "
-                            + "call does not run. Give each call its own key with "
+                            + key.name() + "' on to both calls. If that method takes its key from there, a second "
+                            + "call for the same caller does not run. Give each call its own key with "
                             + "RpcContext.getClientAttachment().setAttachment().");
                 }
             }

@@ -2,6 +2,7 @@
 package io.nebis.spring.grpc;
 
 import io.grpc.Context;
+import io.grpc.Contexts;
 import io.grpc.ForwardingServerCall;
 import io.grpc.ForwardingServerCallListener;
 import io.grpc.Metadata;
@@ -22,6 +23,12 @@ import org.springframework.core.Ordered;
 
 /** Shows a call's metadata to protected methods, and answers for those that a service's own code calls. */
 final class MetadataInterceptor implements ServerInterceptor, Ordered {
+    private static final Context.Key<RpcRequest> REQUEST = Context.key("nebis-request");
+
+    static {
+        RpcRequest.carryIn(REQUEST::get);
+    }
+
     @Override
     public <Q, A> ServerCall.Listener<Q> interceptCall(ServerCall<Q, A> call, Metadata metadata,
                                                        ServerCallHandler<Q, A> next) {
@@ -34,7 +41,7 @@ final class MetadataInterceptor implements ServerInterceptor, Ordered {
         RpcRequest request = new RpcRequest(new GrpcCall(headers, call.getMethodDescriptor(), Context.current()));
         ServerCall<Q, A> answering = new AnsweringCall<>(call, request);
         return new ForwardingServerCallListener.SimpleForwardingServerCallListener<>(
-                next.startCall(answering, metadata)) {
+                Contexts.interceptCall(Context.current().withValue(REQUEST, request), answering, metadata, next)) {
             @Override
             public void onMessage(Q message) {
                 handle(() -> super.onMessage(message));

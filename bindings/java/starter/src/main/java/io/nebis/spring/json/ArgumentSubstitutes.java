@@ -47,7 +47,7 @@ public final class ArgumentSubstitutes {
             "org.springframework.amqp.core.MessageProperties", "com.rabbitmq.client.Channel",
             "org.springframework.kafka.support.Acknowledgment", "org.apache.kafka.clients.consumer.Consumer",
             "org.springframework.kafka.listener.adapter.ConsumerRecordMetadata", "jakarta.jms.Session",
-            "io.grpc.stub.StreamObserver");
+            "io.grpc.stub.StreamObserver", "org.apache.dubbo.rpc.AsyncContext");
     /** Types that are hashed by the values of these methods. */
     private static final Map<String, List<String>> PARTS = Map.of(
             "org.springframework.web.multipart.MultipartFile",

@@ -2,12 +2,14 @@
 package io.nebis.spring.listener;
 
 import io.nebis.jni.NativeConsumer;
+import io.nebis.spring.support.Causes;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongConsumer;
+import java.util.stream.Stream;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.springframework.aop.framework.AopProxyUtils;
@@ -70,11 +72,19 @@ public final class Subscriptions implements SmartLifecycle, ApplicationListener<
 
     /** The listener is about to be called again for this failure. Warns once if it is not protected itself. */
     void repeatsListenerAfter(Throwable failure) {
-        if (!KeptMessage.causes(failure) && !warnedOfRepeat.getAndSet(true)) {
+        if (!warnedOfRepeat.get() && !KeptMessage.causes(failure) && !hasLeftProtectedListener(failure)
+                && !warnedOfRepeat.getAndSet(true)) {
             LOG.warn("A listener gets its message again, because a protected method has no answer yet. What the "
                     + "listener does outside that method is repeated. Put @Idempotent on a listener of single "
                     + "messages.");
         }
+    }
+
+    /** An error handler gets only the exception. A listener's proxy has a name that begins with that of its class. */
+    private boolean hasLeftProtectedListener(Throwable failure) {
+        return Causes.of(failure).flatMap(cause -> Stream.of(cause.getStackTrace())).anyMatch(frame -> methods.stream()
+                .anyMatch(one -> frame.getMethodName().equals(one.method().getName())
+                        && frame.getClassName().startsWith(one.targetClass().getName())));
     }
 
     /** Containers interrupt a method after a few seconds, which makes its outcome unknown. This gives them longer. */

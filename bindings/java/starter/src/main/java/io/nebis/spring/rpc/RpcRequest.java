@@ -23,6 +23,10 @@ import java.util.function.Supplier;
  * JVM inherits the request that makes it, and its own headers override that request's.
  */
 public final class RpcRequest implements InboundRequest {
+    private static final int MAX_SEEN_NAMES = 256;
+    private static final Set<String> SEEN_NAMES = ConcurrentHashMap.newKeySet();
+    private static volatile Supplier<RpcRequest> carrier = () -> null;
+
     private final RpcCall call;
     private final List<Header> headers;
     private final Map<String, String> responseHeaders = new ConcurrentHashMap<>();
@@ -34,6 +38,25 @@ public final class RpcRequest implements InboundRequest {
     public RpcRequest(RpcCall call) {
         this.call = call;
         headers = call.headers();
+        headers.stream().filter(unused -> SEEN_NAMES.size() < MAX_SEEN_NAMES).map(Header::name)
+                .filter(name -> !SEEN_NAMES.contains(name)).forEach(SEEN_NAMES::add);
+    }
+
+    /** Names a transport's own context, which applications pass on to other threads. */
+    public static void carryIn(Supplier<RpcRequest> context) {
+        carrier = context;
+    }
+
+    /** Returns the request whose caller the current thread works for. It may have been answered already. */
+    public static InboundRequest ofCaller() {
+        InboundRequest bound = CurrentRequest.get();
+        RpcRequest carried = bound == NONE ? carrier.get() : null;
+        return carried != null && carried.isServiceCall() ? carried : bound;
+    }
+
+    /** Returns whether a call to this process has named a tenant, an account or a credential. */
+    public static boolean hasSeenCallers() {
+        return SEEN_NAMES.stream().anyMatch(NativeRules::namesCaller);
     }
 
     /** Runs the work as part of this request. */

@@ -133,7 +133,7 @@ class RabbitListenerTest extends BrokerCases {
         @Autowired
         Effects effects;
 
-        @Idempotent(bizType = "consume", keyExpression = "#p0")
+        @Idempotent(bizType = "consume", keyExpression = "#p0", scope = "public")
         public void pay(String order) {
             effects.handle(order);
         }

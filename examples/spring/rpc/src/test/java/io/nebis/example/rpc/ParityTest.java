@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import io.grpc.CallOptions;
+import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
@@ -17,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
@@ -261,6 +263,23 @@ class ParityTest {
             return outcome + " " + RpcContext.getClientResponseContext().getObjectAttachments().keySet();
         }).toList();
         assertThat(seen.get(1)).isEqualTo(seen.get(0));
+    }
+
+    @Test
+    void theTenantFollowsTheContextToAnotherThread() {
+        dubboScene = DubboScene.VALUE.body;
+        for (Side side : SIDES) {
+            String order = UUID.randomUUID().toString();
+            Stock bean = side.grpc().app.getBean(StockService.class);
+            SceneService.scene = (call, reply) -> SceneService.reply(reply, CompletableFuture.supplyAsync(
+                    () -> bean.atomic(order), Context.currentContextExecutor(ForkJoinPool.commonPool())).join());
+            for (String tenant : List.of("a", "b")) {
+                Note note = Note.newBuilder().setOrder(UUID.randomUUID().toString()).build();
+                assertThat(side.grpc().send(SceneService.method("external"), note, CallOptions.DEFAULT,
+                        Map.of("tenant-id", tenant)).outcome()).isEqualTo("done");
+            }
+            awaitRows(side, order, 2);
+        }
     }
 
     @Test
