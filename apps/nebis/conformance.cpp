@@ -18,6 +18,9 @@ production. Prints each rule of the IETF Idempotency-Key draft and of Stripe's A
 not testable, with the reason. It sees only responses, so it learns most from an operation that
 returns a new id each time and takes long enough for requests to overlap.
 
+If a field must be unique, such as a login, write {unique} in it. Each key then gets 12 hex digits
+of its own there.
+
 Examples:
   nebis conformance http://127.0.0.1:8080/orders
   nebis conformance https://test.example.com/v1/charges --profile stripe \

@@ -42,7 +42,7 @@ std::string without(const std::string& text, const std::string& part) {
 /// Whether two executions gave different responses. An echo of the key is no difference.
 bool executions_differ(const Trial& trial) {
     const auto essence = [](const Response& response, const std::string& key) {
-        return without(header_of(response, "Location") + "\n" + response.body, key);
+        return without(without(header_of(response, "Location") + "\n" + response.body, key), unique_text(key));
     };
     return trial.first.status == trial.second.status &&
            essence(trial.first, trial.key) != essence(trial.second, trial.second_key);
@@ -125,7 +125,9 @@ bool links_to_documentation(const Response& response) {
 
 Judgement check_new_key(const Observations& seen) {
     const Trial& trial = seen.main;
-    if (!succeeded(trial.second)) return fails("the same body with a second key got " + describe(trial.second));
+    if (!succeeded(trial.second))
+        return fails("the same body with a second key got " + describe(trial.second) +
+                     (is_client_error(trial.second) ? "; if a field must be unique, write {unique} in it" : ""));
     if (marked_as_replay(trial.first) || marked_as_replay(trial.second))
         return fails("the response to a new key was marked as a replay");
     if (executions_differ(trial)) return passes("two keys with one body got two results");

@@ -15,6 +15,8 @@ namespace nebis::gateway::conformance {
 namespace {
 
 constexpr std::size_t simultaneous_requests = 8;
+constexpr std::string_view placeholder = "{unique}";
+constexpr std::size_t unique_digits = 12;
 constexpr int simultaneous_rounds = 3;
 constexpr std::size_t longest_key_length = 255;
 
@@ -96,6 +98,9 @@ private:
 
     Response send(const Message& message, const std::optional<std::string>& key) const {
         callers::Fetch request{target_.url, target_.ca_file, message.headers, message.body, 16 << 20, false};
+        const std::string unique = unique_text(key.value_or(new_key()));
+        for (std::size_t at = 0; (at = request.body->find(placeholder, at)) != std::string::npos;)
+            request.body->replace(at, placeholder.size(), unique);
         if (key) request.headers.push_back({target_.key_header, message.quoted ? "\"" + *key + "\"" : *key});
         auto response = callers::fetch(request, std::chrono::steady_clock::now() + target_.timeout);
         if (!response) return {0, {}, response.error().message()};
@@ -184,6 +189,8 @@ Result<Observations> probe(const Target& target) try {
 } catch (const IdempotentException& stopped) {
     return stopped.error();
 }
+
+std::string unique_text(std::string_view key) { return base::to_hex(base::sha256(key)).substr(0, unique_digits); }
 
 bool succeeded(const Response& response) noexcept { return response.status / 100 == 2 || response.status == 303; }
 

@@ -56,6 +56,9 @@ struct Observations {
 /// first request with neither form of key.
 Result<Observations> probe(const Target& target);
 
+/// What stands for `{unique}` in the bodies that are sent with this key.
+std::string unique_text(std::string_view key);
+
 /// 2xx, or the 303 with which a form is answered.
 bool succeeded(const Response& response) noexcept;
 /// Compares the status, the body and `Location`. Other headers, such as `Date`, may change in a replay.

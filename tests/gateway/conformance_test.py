@@ -24,6 +24,8 @@ class Shop(ThreadingHTTPServer):
         self.records, self.copies = {}, collections.Counter()
 
     def execute(self, key, body):
+        if "unique-logins" in self.flaws and any(body == known for known, _ in self.records.values()):
+            return 409, "the login is taken"
         text = "ok" if "constant" in self.flaws else key if "echoes" in self.flaws else next(self.ids)
         if "escapes" in self.flaws:
             text = f"\x1b[2J\x9b\xff\n{text}"
@@ -113,6 +115,12 @@ class Conformance(GatewayTest):
     def test_a_correct_server_passes_all_that_can_be_observed(self):
         code, results = self.score(self.shop(), *EVERYTHING)
         self.assertEqual((code, results["fail"], results["not testable"]), (0, set(), {"published-policy"}))
+
+    def test_a_unique_field_can_differ_for_each_key(self):
+        self.assertIn("write {unique}", self.conformance(self.shop("unique-logins")).stdout)
+        code, results = self.score(self.shop("unique-logins"), "--body", "a{unique}", "--other-body", "b{unique}")
+        self.assertEqual((code, results["fail"]), (0, set()))
+        self.assertLessEqual({"new-key", "replay", "concurrent-once", "mismatch"}, results["pass"])
 
     def test_each_flaw_fails_its_rules_and_no_others(self):
         for flaws, failed in {

@@ -48,9 +48,9 @@ class Init(GatewayTest):
             (self.folder / "nebis.yaml").unlink()
 
     def test_receipts_are_on_the_named_paths_or_else_on_all(self):
-        shop = self.service.handler = Shop()
         for paths, expected in (([], ["/pay", "/staff", "/orders/7", "/a"]),
                                 (["/pay,/orders/{id}", "/a"], ["/pay", "/orders/7", "/a"])):
+            shop = self.service.handler = Shop()
             printed = self.init("gateway", "--upstream", self.service.url, "--receipts", *paths)
             self.assertEqual("receipts are on for every path" in printed, not paths)
             self.launch("--config", "nebis.yaml", "--listen", "127.0.0.1:0",
