@@ -181,10 +181,20 @@ struct ServerOptions {
 
 namespace detail {
 
-inline Response to_response(Reply reply) {
-    return {reply.status, std::move(reply.headers), std::move(reply.body), false};
+template <class Returned>
+Response to_response(Returned value) {
+    if constexpr (std::same_as<Returned, Response>) {
+        return value;
+    } else if constexpr (std::is_convertible_v<Returned, Reply>) {
+        Reply reply = std::move(value);
+        return {reply.status, std::move(reply.headers), std::move(reply.body), false};
+    } else if constexpr (std::is_convertible_v<Returned, Response>) {
+        return std::move(value);
+    } else {
+        static_assert(sizeof(Returned) == 0, "nebis: an HTTP handler must return nebis::http::Reply{status, body}");
+        return {};
+    }
 }
-inline Response to_response(Response response) { return response; }
 
 template <class Fn>
 Handler handler_of(Fn fn) {

@@ -46,6 +46,12 @@ public:
     /// Blocks until there is a response. `request` comes from `request_from`. A handler whose body is streamed sets
     /// `Response::tombstone`; duplicates then get "done-not-stored".
     Served answer(const Result<Request>& request, Handler handler) const;
+    /// The same for a body in a transaction, which is called as `body(request, transaction)`, and may take `Execution&`
+    /// last. The route must have been made with its runner.
+    template <class Tx, class Body>
+    Served answer(const Result<Request>& request, Atomic<Tx, Body> handler) const {
+        return answer(request, detail::handler_of(std::move(handler)));
+    }
     /// Holds no thread. The handler runs on `handlers`. `send` is called once, on any thread, and must not block.
     /// Signal `gone` when the client disconnects, so that a waiting duplicate stops waiting.
     void answer_async(Result<Request> request, std::shared_ptr<const Handler> handler, Executor& handlers,

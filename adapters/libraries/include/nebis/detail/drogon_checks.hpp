@@ -6,11 +6,14 @@
 #include "nebis/detail/drogon_transaction.hpp"
 #include "nebis/drogon_controller.hpp"
 
+#include <fcntl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <array>
 #include <csignal>
 #include <future>
+#include <system_error>
 
 /// What the plug-in checks at the start.
 namespace nebis::drogon::detail {
@@ -36,19 +39,28 @@ inline http::RouteShape shape_of(const PluginRoute& route) {
     return shape;
 }
 
-/// Drogon has no way to ask this, and crashes if the client is missing. So a child process tries it.
+/// Drogon has no way to ask this, and crashes if the client is missing. So a child process tries it. It answers through
+/// a pipe, because a program that ignores SIGCHLD gets no exit status.
 inline bool has_fast_client(const std::string& name) {
-    const pid_t child = fork();
+    std::array<int, 2> ends{-1, -1};
+    const pid_t child = pipe2(ends.data(), O_CLOEXEC) == 0 ? fork() : -1;
     if (child == 0) {
         for (const int signal : {SIGSEGV, SIGBUS, SIGABRT, SIGALRM}) (void)std::signal(signal, [](int) { _exit(1); });
         alarm(10);
         close(STDERR_FILENO);
         const orm::DbClientPtr client = ::drogon::app().getFastDbClient(name);
-        _exit(client && is_fast_client(*client) ? 0 : 1);
+        _exit(client && is_fast_client(*client) && write(ends[1], "y", 1) == 1 ? 0 : 1);
     }
-    int status = 0;
-    while (child > 0 && waitpid(child, &status, 0) < 0 && errno == EINTR) {}
-    return status == 0;
+    const int failure = errno;
+    close(ends[1]);
+    char found = 0;
+    while (child > 0 && read(ends[0], &found, 1) < 0 && errno == EINTR) {}
+    close(ends[0]);
+    while (child > 0 && waitpid(child, nullptr, 0) < 0 && errno == EINTR) {}
+    if (child < 0)
+        warn("cannot check that Drogon has the fast database client '" + name + "', and a request crashes if it is " +
+             "missing: " + std::generic_category().message(failure));
+    return child < 0 || found != 0;
 }
 
 /// Drogon does not tell how many connections a client has, so this asks for two. It blocks for up to two seconds.
