@@ -13,12 +13,12 @@ set(NEBIS_REQUEST_PATH
     "gateway/setup/(engine_request|paths|router)")
 
 # Code that runs only at start-up or for an operator gets -O1.
-set(NEBIS_RARELY_RUN "src/(admin|config)/" "drivers/conformance/" "dashboard/" "gateway/(admin|conformance|demo)/")
+set(NEBIS_RARELY_RUN "src/(admin|config|crash_test)/" "drivers/conformance/" "dashboard/" "gateway/(admin|conformance|demo)/")
 
 # Code that the C API never reaches. `make install-spring` and the portable library leave it out, by NEBIS_C_API_ONLY.
 set(NEBIS_BEYOND_C_API
     "src/admin/(copy/|erase/|consumers/parked[.]|checkup|drain|key_explainer|reseal|split|trial)"
-    "src/branch/"
+    "src/(branch|crash_test)/"
     "src/config/reference_page"
     "adapters/http/(net/|branch|chunks|cors|dispatcher|failure_log|route[._]|server)"
     "adapters/messaging/(consumer[.]|consumer_loop|held_messages|signals)"

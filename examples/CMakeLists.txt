@@ -3,8 +3,8 @@ add_subdirectory(order_service)  # stays optimized, because the torture tests pu
 add_compile_options(${NEBIS_UNOPTIMIZED})
 add_subdirectory(gateway)
 
-if(NOT NEBIS_BUILD_EXAMPLES)  # NEBIS_BUILD_DEMO needs only the tutorial's first program
-    nebis_program(charge SOURCES tutorial/charge.cpp LINK Nebis::starter)
+if(NOT NEBIS_BUILD_EXAMPLES)  # NEBIS_BUILD_DEMO needs only the README's program
+    nebis_program(payments SOURCES tutorial/payments.cpp LINK Nebis::starter)
     return()
 endif()
 
@@ -12,7 +12,7 @@ endif()
 set(Nebis_DIR "${CMAKE_CURRENT_BINARY_DIR}/empty_package")
 file(CONFIGURE OUTPUT "${Nebis_DIR}/NebisConfig.cmake" CONTENT "")
 add_subdirectory(tutorial)
-foreach(program IN ITEMS charge server orders)
+foreach(program IN ITEMS charge server orders payments)
     target_link_libraries(${program} PRIVATE nebis_flags)
     set_target_properties(${program} PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)  # a reader has none
 endforeach()
@@ -55,4 +55,6 @@ nebis_script_test(example.tutorial
             $<TARGET_FILE_DIR:charge>
     NEEDS server orders nebis
     LABELS integration TIMEOUT 120)
+nebis_script_test(example.readme COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/tutorial/check-readme" $<TARGET_FILE:payments>
+                  LABELS integration TIMEOUT 120)
 nebis_script_test(example.snippets COMMAND "${Nebis_SOURCE_DIR}/tools/snippets" LABELS golden TIER 1)

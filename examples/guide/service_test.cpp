@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 // The code of the guide's pages for an existing service. `tools/snippets --fix` copies the marked regions into them.
+#include "support/temporary_folder.hpp"
+
 #include <gtest/gtest.h>
 
+#include <nebis/crash_test.hpp>
 #include <nebis/fallible.hpp>
 #include <nebis/http_route.hpp>
 #include <nebis/later.hpp>
 #include <nebis/memory.hpp>
+#include <nebis/sqlite.hpp>
 
 #include <thread>
 
@@ -74,6 +78,40 @@ TEST_F(GuideService, adapts_another_server) {
     for (const auto& [user, receipt] : {std::pair("ann", "1"), std::pair("bob", "2"), std::pair("ann", "1")})
         EXPECT_EQ(serve({"POST", "/orders", {{"Host", "shop"}, {"Idempotency-Key", "k"}}, "tea", "::1", user}).body,
                   receipt);
+}
+
+TEST_F(GuideService, adapts_a_route_with_a_transaction) {
+    const nebis::test::TemporaryFolder folder;
+    const nebis::sqlite::Database db({.path = folder.file("shop.db"), .create_schema = true});
+    engine = nebis::Engine::make({.store = nebis::sqlite::store(db)}).value();
+    const auto runner = nebis::sqlite::runner(db);
+    using Transaction = sqlite3*;
+    const auto request =
+        nebis::http::request_from("POST", "/orders", 11, {{"Host", "shop"}, {"Idempotency-Key", "k"}}, "tea");
+    // [atomic-route]
+    const nebis::http::Route route(engine, {.operation = "createOrder", .key = nebis::header("Idempotency-Key")},
+                                   runner);
+
+    auto body = [&](const nebis::Request&, Transaction) { return nebis::http::Reply{201, std::to_string(++receipts)}; };
+    auto serve = [&] {
+        return route.answer(request, nebis::Atomic<Transaction, decltype(body)>{runner, body}).response;
+    };
+    // [/atomic-route]
+    EXPECT_EQ(serve().body, "1");
+    EXPECT_EQ(serve().body, "1");
+}
+
+TEST_F(GuideService, survives_the_crash_test) {
+    auto pay =
+        engine.idempotent({.operation = "pay", .key = "#order"}, nebis::args("order"), [&](long) { ++receipts; });
+    // [crash]
+    nebis::CrashTest(engine, [&](const std::string& key) {
+        pay(std::stol(key));
+    }).effect("receipts", [&] {
+          return receipts;
+      }).verify();
+    // [/crash]
+    EXPECT_GT(receipts, 0);
 }
 
 }  // namespace

@@ -18,3 +18,6 @@ find_package(PostgreSQL REQUIRED)
 add_executable(orders orders.cpp)
 target_link_libraries(orders PRIVATE Nebis::starter Nebis::http PostgreSQL::PostgreSQL)
 # [/postgres]
+
+add_executable(payments payments.cpp)
+target_link_libraries(payments PRIVATE Nebis::starter)

@@ -122,7 +122,7 @@ private:
     int holding_ = 0;
 };
 
-/// Wraps a store and applies a FaultPlan to it.
+/// Wraps a store and applies a FaultPlan to it. The transaction of an `atomic` handler does not pass through it.
 class FaultyStore final : public Store {
 public:
     FaultyStore(std::shared_ptr<Store> inner, std::shared_ptr<FaultPlan> plan)
@@ -145,6 +145,8 @@ public:
     }
     bool wait_for_change(Deadline deadline) override { return inner_->wait_for_change(deadline); }
     bool waits_for_this_thread() const noexcept override { return inner_->waits_for_this_thread(); }
+
+    const Store& inner() const noexcept { return *inner_; }
 
     static Error error_of(const StoreFault& fault) {
         const bool lost = fault.kind != StoreFault::Kind::refuse;

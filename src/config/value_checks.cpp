@@ -133,6 +133,9 @@ std::optional<Complaint> check_url(std::string_view text) {
 
 std::optional<Complaint> check_defaults_version(std::string_view text) {
     if (std::ranges::count(defaults_names, text) > 0) return std::nullopt;
+    if (text == "0.8")
+        return Complaint{"is not a version of the defaults, because release 0.8 has none of its own",
+                         R"(write "0.7", which is the newest)"};
     return Complaint{"is not a version of the defaults that this release has",
                      R"(write "0.7" for the current defaults, or one of "0.2" to "0.6" for those of earlier releases)"};
 }

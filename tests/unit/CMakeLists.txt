@@ -24,3 +24,5 @@ add_subdirectory(faultproxy)
 
 nebis_test(embedding_test SOURCES public/function_shapes_test.cpp public/building_blocks_test.cpp
            LINK Nebis::http Nebis::memory Nebis::sqlite prometheus-cpp::core LABELS unit)
+nebis_test(crash_test_test SOURCES crash_test/crash_test_test.cpp LINK Nebis::http Nebis::sqlite nebis_test_http
+           LABELS unit TIMEOUT 120)

@@ -14,6 +14,8 @@
 namespace nebis::runtime {
 namespace {
 
+constexpr const char* hint_for_runner = "pass the handler's runner to http::Route, or the handler to Engine::operation";
+
 /// A handler that was not checked at registration is checked here, and the error becomes the answer.
 std::optional<Error> check_handler_of_call(const EngineContext& engine, const OperationState& operation,
                                            const Handler& handler) {
@@ -102,6 +104,12 @@ Admission admit(EngineContext& engine, OperationState& operation, const Request&
         return admission;
     }
     if (auto error = check_handler_of_call(engine, operation, handler)) {
+        if (!operation.warned_of_handler.exchange(true))
+            engine.telemetry->log->write({.level = telemetry::Level::error,
+                                          .message = "requests are refused, because the handler does not fit",
+                                          .operation = *operation.name,
+                                          .detail = error->text(),
+                                          .hint = handler.runner() ? hint_for_runner : ""});
         refuse(*std::move(error));
         return admission;
     }

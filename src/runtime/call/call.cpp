@@ -86,6 +86,7 @@ Answer Call::run(const std::shared_ptr<EngineContext>& engine, const std::shared
     try {
         Admission admission = admit(*engine, *operation, request, handler);
         if (admission.answer) {
+            if (engine->probe.was_used()) report_to_probe(*engine, *operation, request, *admission.answer);
             prepare_response(*engine, *admission.answer);
             return *std::move(admission.answer);
         }
@@ -112,6 +113,7 @@ void Call::start(const std::shared_ptr<EngineContext>& engine, const std::shared
     try {
         Admission admission = admit(*engine, *operation, request, handler);
         answer = std::move(admission.answer);
+        if (answer && engine->probe.was_used()) report_to_probe(*engine, *operation, request, *answer);
         if (!answer) {
             call = std::allocate_shared<Call>(RecyclingAllocator<Call>(), engine, operation);
             auto& arguments = call->owned_.emplace<std::pair<Request, Handler>>(std::move(request), std::move(handler));
@@ -159,6 +161,8 @@ void Call::adopt(Admission admission) {
     must_prepare_steps_ = step_.is_step() || ctx_.execution.steps;
     ctx_.execution.marks_writes = can_mark_writes();
     snapshot_.set_fields(std::move(admission.fields));
+    if (ctx_.engine->probe.was_used())
+        ctx_.watch = new_watch(*ctx_.engine, *ctx_.operation, *ctx_.request, weak_from_this());
 }
 
 void Call::enter_drain_latch() {
@@ -252,6 +256,7 @@ Call::Next Call::step(Event& event) {
         return std::nullopt;
     }
     try {
+        if (ctx_.watch && dies_before(event)) return stop_dead();
         update_budget(event);
         note_slow_store(event);
         if (caller_gone_.load(std::memory_order_acquire) && !abandon_sent_) {
@@ -391,6 +396,7 @@ void Call::job_done(const std::shared_ptr<Job>& job, std::optional<Error> lost) 
 // ---- delivery
 
 Call::Next Call::answer(const Action& action) {
+    if (ctx_.watch && dies_before_answer(action)) return stop_dead();
     answers_.cache(action, hash_.value());
     quota_.count_verdict(action.verdict);
     flight_.set_answered(action.status);
@@ -425,6 +431,7 @@ void Call::deliver(Answer answer) {
     log_answer(ctx_, result_, answers_, answer);
     report_answer(ctx_, result_, answers_, answer);
     step_.report(result_, answer);
+    if (ctx_.watch) ctx_.watch->answered(answer);
     if (options_.executor) return post_answer(ctx_.engine, options_, std::move(answer));
     prepare_response(*ctx_.engine, answer);
     owned_.emplace<Answer>(std::move(answer));

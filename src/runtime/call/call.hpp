@@ -218,6 +218,15 @@ private:
     void leave_flight(Waiter::Ticket ticket, bool caller_gone);
     bool apply_flight_result();
 
+    // ---- simulated_crash.cpp
+    static std::shared_ptr<CallWatch> new_watch(const EngineContext& engine, const OperationState& operation,
+                                                const Request& request, std::weak_ptr<Call> call);
+    static void report_to_probe(const EngineContext& engine, const OperationState& operation, const Request& request,
+                                const Answer& answer);
+    bool dies_before(const Event& event);
+    bool dies_before_answer(const Action& action);
+    Next stop_dead();
+
     // ---- out_of_resources.cpp
     Next action_interrupted(const std::exception& fault);
     Event work_interrupted(const std::exception& fault);

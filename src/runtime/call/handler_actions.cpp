@@ -147,6 +147,7 @@ Call::Next Call::call_async_handler() {
         return handler_ended(HandlerExit(std::move(completion_)));
     };
     try {
+        runner_.throw_if_interrupted(CallStage::start);
         runner_.handler().later()(*ctx_.request, Execution(execution_state()), Completion(state));
     } catch (...) {
         if (base::thread_is_ending()) {
@@ -209,6 +210,7 @@ Call::Next Call::run_atomic(const Action& action) {
             }
         }
         if (report.begun && hash_.try_other_noise(*report.begun)) report = transact(action_);
+        if (ctx_.has_died()) return stop_dead();
         if (report.begun && correction_.applies_to(*report.begun)) return correct();
         const bool held = report.held;
         Event event = atomic_ended(std::move(report));
@@ -230,7 +232,7 @@ AtomicReport Call::transact(const Action& action) {
     if (!claim.unprotected && ctx_.rules().on_unknown != OnUnknown::retry &&
         ctx_.settings().behaviours().holds_effects_outside_transaction)
         claim.holds_key = [this](const std::exception_ptr& failure) {
-            return result_.set_exception(failure, runner_.started()) == RecordStatus::unknown;
+            return !ctx_.has_died() && result_.set_exception(failure, runner_.started()) == RecordStatus::unknown;
         };
     Execution execution(execution_state());
     const bool waits = ctx_.settings().waits_for_slow_store;

@@ -93,6 +93,7 @@ public:
                                               return response;
                                           });
         try {
+            call_->runner_.throw_if_interrupted(CallStage::start);
             call_->runner_.handler().later()(*ctx_.request, execution(), completion);
         } catch (...) {
             completion.fail(std::current_exception());
@@ -107,6 +108,7 @@ public:
     void end(AtomicReport report) override {
         base::failpoint("transaction-over");
         call_->resume([&]() -> Next {
+            if (ctx_.has_died()) return call_->stop_dead();
             if (claim_.unprotected) return call_->unprotected_transaction_ended(std::move(report));
             const bool failed = claim_.inside && report.kind == AtomicReport::Kind::rolled_back && report.failure;
             report.hold_mark = claim_.store->hold_mark();

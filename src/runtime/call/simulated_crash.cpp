@@ -4,6 +4,7 @@
 #include "runtime/call/call.hpp"
 #include "runtime/maintenance/record_actions.hpp"
 
+#include <future>
 #include <thread>
 
 namespace nebis::runtime {
@@ -54,6 +55,51 @@ Result<void> Call::simulate_crash() {
     }
     flight_.abandon();
     return result;
+}
+
+/// A step belongs to the probe of its request, which may be that of a dead attempt.
+std::shared_ptr<CallWatch> Call::new_watch(const EngineContext& engine, const OperationState& operation,
+                                           const Request& request, std::weak_ptr<Call> call) {
+    if (request.step && request.step->parent && request.step->parent->call) {
+        const auto& parent = request.step->parent->call->ctx_.watch;
+        return parent ? parent->probe().watch(operation, request, std::move(call)) : nullptr;
+    }
+    const auto probe = abandoned_record(&request) ? nullptr : engine.probe.get();
+    return probe ? probe->watch(operation, request, std::move(call)) : nullptr;
+}
+
+void Call::report_to_probe(const EngineContext& engine, const OperationState& operation, const Request& request,
+                           const Answer& answer) {
+    if (const auto watch = new_watch(engine, operation, request, {})) watch->answered(answer);
+}
+
+bool Call::dies_before(const Event& event) {
+    if (event.kind == Event::Kind::start) ctx_.watch->reach(CallStage::before_claim);
+    return ctx_.has_died();
+}
+
+bool Call::dies_before_answer(const Action& action) {
+    if (result_.handler_ran() && action.recorded) ctx_.watch->reach(CallStage::recorded);
+    return ctx_.has_died();
+}
+
+/// A blocking call keeps its thread, so that no `catch` block or destructor of its caller runs before the test has
+/// judged the retry. The call then ends without touching its record.
+Call::Next Call::stop_dead() {
+    const auto end = [self = shared_from_this()] {
+        self->end_with(self->answers_.refused(Error(ErrorKind::unavailable, "the crash test has ended a dead attempt"),
+                                              Outcome::unavailable));
+    };
+    if (!blocking()) {
+        ctx_.watch->stop(end);
+        return std::nullopt;
+    }
+    const auto released = std::make_shared<std::promise<void>>();
+    const auto future = released->get_future();
+    ctx_.watch->stop([released] { released->set_value(); });
+    future.wait();
+    end();
+    return std::nullopt;
 }
 
 }  // namespace nebis::runtime

@@ -80,6 +80,7 @@ void HandlerRunner::mark_started(Clock::time_point now) noexcept {
 HandlerExit HandlerRunner::run_blocking(Execution& execution) {
     mark_started(ctx_.now);
     try {
+        throw_if_interrupted(CallStage::start);
         return {handler_->blocking()(*ctx_.request, execution), nullptr};
     } catch (...) {
         if (base::thread_is_ending()) throw;
@@ -88,7 +89,9 @@ HandlerExit HandlerRunner::run_blocking(Execution& execution) {
 }
 
 RecordStatus HandlerRunner::accept(HandlerExit&& exit) {
-    if (!exit.failure && ctx_.operation->take_fault(fakes::StepFault::in))
+    const Interruption interruption = ctx_.watch ? ctx_.watch->reach(CallStage::end) : Interruption::none;
+    if (interruption == Interruption::death) return RecordStatus::unknown;
+    if (!exit.failure && (interruption == Interruption::failure || ctx_.operation->take_fault(fakes::StepFault::in)))
         exit.failure = std::make_exception_ptr(OutcomeUnknown(interrupted_in_step));
     RecordStatus status = RecordStatus::success;
     if (!exit.failure) result_.set_response(*std::move(exit.response));
@@ -127,7 +130,13 @@ std::optional<Error> HandlerRunner::seal_request(BeginRequest& begin, std::strin
     return std::nullopt;
 }
 
+void HandlerRunner::throw_if_interrupted(CallStage stage) const {
+    if (ctx_.watch && ctx_.watch->reach(stage) != Interruption::none)
+        throw NotExecuted("the crash test has interrupted the request");
+}
+
 void HandlerRunner::throw_injected_fault() const {
+    throw_if_interrupted(CallStage::end);
     if (ctx_.operation->take_fault(fakes::StepFault::in)) throw NotExecuted(interrupted_in_step);
 }
 
@@ -136,6 +145,7 @@ Response HandlerRunner::run_body(void* transaction, Execution& execution) {
     ctx_.execution.refusal_type.clear();  // the body runs again after a deadlock
     ctx_.execution.refusal_headers.clear();
     try {
+        throw_if_interrupted(CallStage::start);
         Response response = handler_->in_transaction()(*ctx_.request, transaction, execution);
         throw_injected_fault();
         return response;
@@ -143,6 +153,7 @@ Response HandlerRunner::run_body(void* transaction, Execution& execution) {
         ctx_.execution.refusal_type = refusal_type(refusal);
         if (const auto* detailed = dynamic_cast<const base::DetailedRejection*>(&refusal))
             ctx_.execution.refusal_headers = detailed->headers();
+        throw_if_interrupted(CallStage::end);
         throw;
     }
 }

@@ -47,7 +47,9 @@ public:
     /// `atomic`: completes `claim` and runs the handler in a transaction. Calls `on_start`, if set, before the handler.
     AtomicReport run_in_transaction(AtomicClaim claim, Execution& execution, const std::function<void()>& on_start);
 
-    /// `atomic`: throws if a test has asked to interrupt this step before its commit.
+    /// Throws if a crash test interrupts the call at this stage.
+    void throw_if_interrupted(CallStage stage) const;
+    /// `atomic`: throws if a test has asked to interrupt this call before its commit.
     void throw_injected_fault() const;
 
     /// `hooked`: calls the transaction hooks, and passes on what they throw.

@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "nebis/engine.hpp"
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <stdexcept>
+#include <string>
+#include <vector>
+
+/// Interrupts a request at each point that the engine sees, retries it, and counts its effects. It works with any test
+/// framework. See docs/guide/testing.md.
+///
+///     nebis::CrashTest(engine, [&](const std::string& key) { pay(key); })
+///         .effect("charges", [&] { return bank.charges(); })
+///         .verify();
+namespace nebis {
+
+namespace crash_test {
+struct Plan;
+}
+
+/// What a crash test found.
+struct CrashReport {
+    /// How a scenario ended, the worst first.
+    enum class Verdict : std::uint8_t {
+        doubled,         ///< an effect happened more often than in the clean run
+        lost,            ///< the request ended without one of its effects
+        stuck,           ///< no retry can finish the request
+        locked,          ///< the dead attempt held a lock or a thread that the test needed
+        needs_operator,  ///< the outcome is unknown until an operator settles it
+        undone,          ///< the request was refused for good, and nothing of it remains
+        ok,              ///< the effects are those of the clean run
+    };
+    struct Row {
+        std::string scenario;  ///< such as "die before the commit of pay"
+        std::string retry;     ///< what the retries got
+        std::string effects;   ///< how each counter has changed, such as "orders=1 charges=2"
+        Verdict verdict = Verdict::ok;
+        std::string remedy = {};  ///< empty unless the cause is certain
+    };
+
+    bool passed = false;
+    std::vector<Row> rows;           ///< all scenarios
+    std::vector<std::string> notes;  ///< what the test could not see or try
+
+    /// The report for a person. It leaves out the rows that are OK, and all but the first that is UNDONE.
+    std::string text() const;
+};
+
+/// Thrown with the report of a failed test, or with the reason why the test cannot judge the request.
+class CrashTestFailure : public std::runtime_error {
+public:
+    using std::runtime_error::runtime_error;
+};
+
+/// **Threads**: the request and the counters run on other threads. Nothing else may use the engine during the test.
+class CrashTest {
+public:
+    using Send = std::function<void(const std::string& key)>;
+    using Counter = std::function<double()>;
+
+    /// `request` sends one request and waits for its answer; it may throw. The same key must make a retry, and a new
+    /// key a new request.
+    CrashTest(Engine engine, Send request);
+    ~CrashTest();
+    CrashTest(CrashTest&&) noexcept;
+    CrashTest& operator=(CrashTest&&) noexcept;
+
+    /// A number that each request changes by the same amount. Count the net result, such as charges minus refunds.
+    CrashTest& effect(std::string name, Counter counter);
+    /// An effect that may be lost but never doubled, such as a best-effort mail.
+    CrashTest& optional_effect(std::string name, Counter counter);
+    /// An effect that may be doubled but never lost.
+    CrashTest& repeatable_effect(std::string name, Counter counter);
+    /// A number that must end as it began. If all counters are of this kind, the request may be one that fails.
+    CrashTest& unchanged(std::string name, Counter counter);
+
+    /// Prepares each new request, as by filling a wallet.
+    CrashTest& given(Send prepare);
+    /// Makes the keys. The default is a random number that fits an `int`.
+    CrashTest& keys(std::function<std::string()> next);
+    /// Fails the test if a point needs an operator.
+    CrashTest& forbid_operator();
+    /// Accepts the verdict LOCKED. Those points are then not judged.
+    CrashTest& allow_locks();
+    /// Limits the wait for one request. The default is 30 seconds.
+    CrashTest& timeout(std::chrono::milliseconds limit);
+
+    /// Runs the test. **Errors**: throws `CrashTestFailure` if it cannot judge the request.
+    [[nodiscard]] CrashReport run() const;
+    /// Runs the test and prints its report. **Errors**: throws `CrashTestFailure` unless it passes.
+    void verify() const;
+
+private:
+    std::unique_ptr<crash_test::Plan> plan_;
+};
+
+}  // namespace nebis

@@ -1,0 +1,329 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "nebis/crash_test.hpp"
+
+#include "nebis/fallible.hpp"
+#include "nebis/http.hpp"
+#include "nebis/http_route.hpp"
+#include "nebis/later.hpp"
+#include "nebis/nebis.hpp"
+#include "nebis/sqlite.hpp"
+#include "nebis/testing.hpp"
+#include "support/eventually.hpp"
+#include "support/http_client.hpp"
+#include "support/sqlite_bench.hpp"
+
+#include <gmock/gmock.h>
+
+#include <future>
+#include <mutex>
+#include <set>
+
+namespace nebis::test {
+namespace {
+
+using testing::Contains;
+using testing::ElementsAre;
+using testing::HasSubstr;
+using testing::IsEmpty;
+using testing::Not;
+using Verdict = CrashReport::Verdict;
+
+std::vector<std::string> scenarios(const CrashReport& report, Verdict verdict) {
+    std::vector<std::string> found;
+    for (const CrashReport::Row& row : report.rows)
+        if (row.verdict == verdict) found.push_back(row.scenario);
+    return found;
+}
+
+class CrashTests : public SqliteTest {
+protected:
+    template <class Fn>
+    auto protect(Fn fn, Policy policy = {}) const {
+        policy.operation = "pay";
+        policy.key = "#order";
+        return engine_.idempotent(std::move(policy), args("order"), std::move(fn));
+    }
+    CrashTest of(CrashTest::Send request) {
+        CrashTest test(engine_, std::move(request));
+        test.effect("charges", [this] { return charges_.load(); });
+        return test;
+    }
+    auto charge() {
+        return [this](const std::string&) { ++charges_; };
+    }
+    static void insert(sqlite3* transaction, const std::string& order) {
+        text_of(transaction, "INSERT INTO orders (id) VALUES ('" + order + "')");
+    }
+    std::string log() const {
+        const std::lock_guard lock(mutex_);
+        return log_;
+    }
+
+    mutable std::mutex mutex_;
+    std::string log_;
+    std::atomic<int> charges_{0};
+    const std::shared_ptr<fakes::FaultPlan> faults_ = std::make_shared<fakes::FaultPlan>();
+    const Engine engine_ =
+        Engine::make({.store = std::make_shared<fakes::FaultyStore>(store_, faults_),
+                      .options = {.sets = {"defaults=0.7", "budget-millis=20s", "lock-expire-millis=60s"},
+                                  .use_environment = false},
+                      .log =
+                          [this](const std::string& line) {
+                              const std::lock_guard lock(mutex_);
+                              log_ += line;
+                          }})
+            .value();
+};
+
+TEST_F(CrashTests, a_charge_in_an_atomic_body_is_doubled) {
+    const auto body = [this](const std::string& order, sqlite3* transaction) {
+        insert(transaction, order);
+        ++charges_;
+    };
+    CrashTest test = of(protect(sqlite::atomic(database_, body)));
+    const CrashReport report = test.effect("rows", [this] { return orders(); }).run();
+    EXPECT_THAT(scenarios(report, Verdict::doubled),
+                ElementsAre("die before the commit of pay", "fail before the commit of pay"));
+    EXPECT_THAT(report.text(), HasSubstr("charges=2 rows=1"));
+    EXPECT_THAT(report.text(), HasSubstr("A rollback of pay does not undo 'charges'"));
+    EXPECT_THROW(test.verify(), CrashTestFailure);
+}
+
+TEST_F(CrashTests, rows_in_an_atomic_body_need_no_operator) {
+    for (const Claim claim : {Claim::before, Claim::inside}) {
+        const auto pay = engine_.idempotent(
+            {.operation = claim == Claim::inside ? "inside" : "before", .key = "#order", .claim = claim}, args("order"),
+            sqlite::atomic(database_, [](const std::string& order, sqlite3* tx) { insert(tx, order); }));
+        const CrashReport report = CrashTest(engine_, pay).effect("rows", [this] { return orders(); }).run();
+        EXPECT_EQ(scenarios(report, Verdict::ok).size(), 6U) << report.text();
+    }
+}
+
+TEST_F(CrashTests, an_outside_effect_waits_for_an_operator) {
+    CrashTest test = of(protect(charge()));
+    const CrashReport report = test.run();
+    EXPECT_TRUE(report.passed) << report.text();
+    EXPECT_THAT(scenarios(report, Verdict::needs_operator),
+                ElementsAre("die at the start of pay", "die at the return of pay", "lose the result of pay"));
+    EXPECT_THAT(report.notes, Contains(HasSubstr("Not tried")));
+    EXPECT_FALSE(test.forbid_operator().run().passed);
+}
+
+TEST_F(CrashTests, a_retry_of_an_unknown_outcome_needs_the_providers_key) {
+    std::set<std::string> keys;
+    const auto pay = protect(
+        [&](const std::string&, Execution& execution) {
+            ++charges_;
+            keys.emplace(execution.key());
+        },
+        {.on_unknown = OnUnknown::retry});
+    EXPECT_THAT(of(pay).run().text(), HasSubstr("DOUBLED: pay runs again if its outcome is unknown"));
+    CrashTest(engine_, pay).effect("charges", [&] { return keys.size(); }).forbid_operator().verify();
+    CrashTest(engine_, pay).repeatable_effect("notices", [&] { return charges_.load(); }).verify();
+}
+
+TEST_F(CrashTests, an_effect_after_the_record_is_lost_unless_it_is_optional) {
+    const auto pay = protect([](const std::string&) {}, {.on_unknown = OnUnknown::retry});
+    const auto request = [&](const std::string& key) {
+        if (const Answer answer = pay.call(key).answer; answer.outcome == Outcome::fresh && !answer.failure) ++charges_;
+    };
+    const CrashReport report = of(request).run();
+    EXPECT_THAT(scenarios(report, Verdict::lost), ElementsAre("die after recording pay"));
+    EXPECT_THAT(report.text(), HasSubstr("'charges' changes after the result is recorded"));
+    CrashTest(engine_, request).optional_effect("mails", [&] { return charges_.load(); }).verify();
+}
+
+TEST_F(CrashTests, mistakes_in_the_key_are_found_without_a_crash) {
+    const auto pay = protect(charge());
+    int clock = 0;
+    EXPECT_THAT(
+        scenarios(of([&](const std::string& key) { pay(key + std::to_string(++clock)); }).run(), Verdict::doubled),
+        ElementsAre("repeat"));
+    EXPECT_THAT(scenarios(of([&](const std::string&) { pay("fixed"); }).run(), Verdict::lost),
+                ElementsAre("another request"));
+}
+
+TEST_F(CrashTests, it_says_why_it_cannot_judge) {
+    const auto error_of = [](const CrashTest& test) -> std::string {
+        try {
+            return test.run().text();
+        } catch (const CrashTestFailure& failure) {
+            return failure.what();
+        }
+    };
+    const auto pay = protect([](const std::string&) {});
+    EXPECT_THAT(error_of(CrashTest(engine_, pay)), HasSubstr("needs a counter"));
+    EXPECT_THAT(error_of(of(pay)), HasSubstr("'charges' did not change in the clean run"));
+    EXPECT_THAT(error_of(of([](const std::string&) { throw std::runtime_error("no route"); })),
+                testing::AllOf(HasSubstr("no protected handler"), HasSubstr("no route")));
+    EXPECT_THAT(error_of(of(pay).effect("rows", []() -> int { throw std::runtime_error("no table"); })),
+                HasSubstr("cannot read 'rows': no table"));
+}
+
+TEST_F(CrashTests, a_refused_request_leaves_its_counter_unchanged) {
+    const auto body = [](const std::string& order, sqlite3* transaction) {
+        insert(transaction, order);
+        throw Rejected("declined");
+    };
+    const CrashReport report =
+        CrashTest(engine_, protect(sqlite::atomic(database_, body))).unchanged("rows", [&] { return orders(); }).run();
+    EXPECT_TRUE(report.passed) << report.text();
+    EXPECT_THAT(scenarios(report, Verdict::ok), Contains("die before the commit of pay"));
+}
+
+TEST_F(CrashTests, a_call_inside_a_handler_is_interrupted_too) {
+    const auto inner = protect(charge());
+    const auto outer = engine_.idempotent({.operation = "order", .key = "#order", .on_unknown = OnUnknown::retry},
+                                          args("order"), [&](const std::string& order) { inner(order); });
+    const CrashReport report = of(outer).run();
+    EXPECT_TRUE(report.passed) << report.text();
+    EXPECT_THAT(scenarios(report, Verdict::needs_operator), Contains("die at the return of pay"));
+    EXPECT_THAT(scenarios(report, Verdict::ok), Contains("die after recording pay"));
+}
+
+TEST_F(CrashTests, a_function_with_a_callback_is_interrupted_without_a_thread) {
+    const auto pool = thread_pool();
+    const auto pay = protect(
+        later([&](const std::string&, const Done<int>& done) { pool->post([this, done] { done(++charges_); }); }),
+        {.on_unknown = OnUnknown::retry});
+    const auto request = [&](const std::string& key) {
+        const auto answered = std::make_shared<std::promise<void>>();
+        const auto future = answered->get_future();
+        pay.async(
+            *pool, [answered](const Called<int>&) { answered->set_value(); }, key);
+        future.wait();
+    };
+    EXPECT_THAT(scenarios(of(request).run(), Verdict::doubled),
+                ElementsAre("die at the return of pay", "lose the result of pay"));
+    EXPECT_TRUE(engine_.drain(std::chrono::seconds(20)));
+}
+
+TEST_F(CrashTests, a_route_is_interrupted_behind_its_server) {
+    http::Server web(engine_, {.listen = "127.0.0.1:0"});
+    web.post("/orders", {.operation = "pay", .key = header("Idempotency-Key")},
+             sqlite::atomic(database_, [this](const Request&, sqlite3*) {
+                 return http::Reply{201, std::to_string(++charges_)};
+             }));
+    require(web.start());
+    const auto request = [&](const std::string& key) {
+        HttpClient("127.0.0.1", web.port(), std::chrono::minutes(2)).post("/orders", "tea", {{"Idempotency-Key", key}});
+    };
+    EXPECT_THAT(scenarios(of(request).run(), Verdict::doubled),
+                ElementsAre("die before the commit of pay", "fail before the commit of pay"));
+}
+
+TEST_F(CrashTests, a_route_without_its_runner_logs_the_remedy) {
+    const http::Route route(engine_, {.operation = "pay", .key = header("Idempotency-Key")});
+    const auto request = http::request_from("POST", "/orders", 11, {{"Host", "shop"}, {"Idempotency-Key", "k"}}, "tea");
+    const auto body = sqlite::atomic(database_, [](const Request&, sqlite3*) { return http::Reply{201, "made"}; });
+    EXPECT_EQ(route.answer(request, body).response.status, 500);
+    EXPECT_TRUE(
+        eventually([&] { return log().find("pass the handler's runner to http::Route") != std::string::npos; }));
+}
+
+TEST_F(CrashTests, a_faulty_store_fails_the_claim_of_an_atomic_body) {
+    const auto pay =
+        protect(sqlite::atomic(database_, [](const std::string& order, sqlite3* tx) { insert(tx, order); }));
+    pay("1");
+    faults_->add({.call = fakes::StoreCall::begin, .for_ever = true, .error = ErrorKind::misconfigured});
+    EXPECT_THROW(pay("2"), IdempotentException);
+    EXPECT_EQ(orders(), 1);
+}
+
+class CrashTestsWithSteps : public CrashTests {
+protected:
+    template <class Fn>
+    auto step(const char* name, Fn fn, Policy policy = {}) const {
+        policy.operation = name;
+        return engine_.step(policy_, std::move(policy), std::move(fn));
+    }
+    template <class Fn>
+    CrashTest checkout(Fn handler) {
+        return of(engine_.idempotent(policy_, args("order"), std::move(handler)));
+    }
+
+    const Policy policy_{.operation = "checkout", .key = "#order", .steps = {"charge", "ship", "refund"}};
+};
+
+TEST_F(CrashTestsWithSteps, a_charge_between_two_steps_is_doubled) {
+    const auto first = step("charge", [] {});
+    const auto second = step("ship", [] {});
+    const CrashReport report = checkout([&](const std::string&, Execution& request) {
+                                   first(request);
+                                   ++charges_;
+                                   second(request);
+                               }).run();
+    EXPECT_THAT(scenarios(report, Verdict::doubled), Contains("die before checkout.ship"));
+    EXPECT_THAT(report.text(), HasSubstr("'charges' changes outside the steps of its request"));
+}
+
+TEST_F(CrashTestsWithSteps, undo_steps_are_interrupted_after_a_failure) {
+    const auto pay = step("charge", charge());
+    const auto ship = step("ship", [] {});
+    const auto refund = step("refund", [&] { --charges_; }, {.undoes = {"charge"}});
+    const CrashReport report = checkout([&](const std::string& order, Execution& request) {
+                                   pay(request, order);
+                                   try {
+                                       ship(request);
+                                   } catch (const NotExecuted&) {
+                                       refund(request);
+                                       throw;
+                                   }
+                               }).run();
+    EXPECT_TRUE(report.passed) << report.text();
+    EXPECT_THAT(scenarios(report, Verdict::undone),
+                Contains("fail at the start of checkout.ship, then die after recording checkout.refund"));
+}
+
+TEST_F(CrashTestsWithSteps, no_catch_block_runs_before_a_death_is_judged) {
+    const auto pay = step("charge", charge());
+    const auto ship = step("ship", [] {}, {.on_unknown = OnUnknown::retry});
+    const CrashReport report = checkout([&](const std::string& order, Execution& request) {
+                                   pay(request, order);
+                                   try {
+                                       ship(request);
+                                   } catch (...) {
+                                       --charges_;
+                                       throw;
+                                   }
+                               }).run();
+    EXPECT_THAT(scenarios(report, Verdict::lost),
+                ElementsAre("fail at the start of checkout.ship", "lose the result of checkout.ship"));
+}
+
+TEST_F(CrashTestsWithSteps, parallel_steps_stop_with_their_request) {
+    const auto pay = step("charge", charge(), {.step_kind = StepKind::independent});
+    const CrashReport report = checkout([&](const std::string& order, Execution& request) {
+                                   auto other = std::async(std::launch::async, [&] { pay.of(request, "b")(order); });
+                                   pay.of(request, "a")(order);
+                                   other.get();
+                               }).run();
+    EXPECT_TRUE(report.passed) << report.text();
+    EXPECT_THAT(scenarios(report, Verdict::needs_operator), Contains("die at the return of checkout.charge #2"));
+}
+
+TEST_F(CrashTestsWithSteps, the_middle_of_a_loop_is_named_as_not_tried) {
+    const auto pay = step("charge", charge());
+    const CrashReport report = checkout([&](const std::string& order, Execution& request) {
+                                   for (const char* item : {"a", "b", "c", "d"}) pay.of(request, item)(order);
+                               }).run();
+    EXPECT_THAT(scenarios(report, Verdict::ok), Contains("die before checkout.charge #4"));
+    EXPECT_THAT(scenarios(report, Verdict::ok), Not(Contains("die before checkout.charge #3")));
+    EXPECT_THAT(report.notes, Contains(HasSubstr("between its second and its last")));
+}
+
+TEST_F(CrashTests, a_lock_around_the_request_is_reported) {
+    std::mutex shop;
+    const auto pay = protect(charge());
+    const auto request = [&](const std::string& key) {
+        const std::lock_guard lock(shop);
+        pay(key);
+    };
+    const CrashReport report = of(request).timeout(std::chrono::seconds(10)).run();
+    EXPECT_FALSE(report.passed);
+    EXPECT_EQ(scenarios(report, Verdict::locked).size(), 3U) << report.text();
+    EXPECT_THAT(scenarios(report, Verdict::doubled), IsEmpty());
+}
+
+}  // namespace
+}  // namespace nebis::test
