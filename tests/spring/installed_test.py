@@ -210,13 +210,14 @@ class Installed(unittest.TestCase):
         dependencies, = blocks(readme, "xml")
         (self.folder / "pom.xml").write_text(ordinary.replace("<dependencies>\n", "<dependencies>\n" + dependencies))
         sources = self.folder / "src/main/java/com/example/demo"
+        sources.mkdir(parents=True)
         (sources / "DemoApplication.java").write_text(DEMO_APPLICATION)
 
-        report, = blocks(readme, "text")
-        self.assertIn(report, self.maven("test", exit_code=1))
+        self.assertRegex(self.maven("test", exit_code=1),
+                         r"(?s)DOUBLED +die before commit .*charges=2.*A rollback of pay\(\) does not undo 'charges'")
 
         wrong, right = re.search(r"Change `(\S+)` to `(\S+)`", readme).groups()
-        payments = sources / "Payments.java"
+        payments = self.folder / "src/test/java/com/example/demo/PaymentsTest.java"
         payments.write_text(payments.read_text().replace(wrong, right))
         self.assertRegex(self.maven("test"), r"(?s)Crash test passed.*outcome-unknown +charges=1")
 
