@@ -49,12 +49,12 @@ run:  ## Start a demo shop behind the gateway, with the dashboard (ONCE=1: exit 
 	$(call BUILD_RUN,OFF) --target nebis-gateway-show
 	build/$(QUICK)-run/bin/nebis-gateway-show --folder build $(if $(ONCE),--once) $(ARGS)
 
-example:  ## Build and run the C++ tutorial's first program
+example:  ## Build and run the README's C++ program, whose crash test finds a double charge
 	@tools/deps run
-	$(call BUILD_RUN,OFF) --target charge
+	$(call BUILD_RUN,OFF) --target payments
 	rm -rf build/example && mkdir build/example
 	cp examples/tutorial/nebis.yaml build/example
-	cd build/example && ../$(QUICK)-run/bin/charge
+	cd build/example && ../$(QUICK)-run/bin/payments 2>nebis.log || test $$? = 1 || { cat nebis.log; exit 2; }
 
 test:  ## Test the engine, the gateway and the stores, on real servers
 	@tools/deps test
@@ -256,10 +256,10 @@ torture: deps  ## Kill and pause the order service under load, then audit it (ST
 	$(call BUILD,release) --target nebis-torture $(if $(filter --gateway,$(ARGS)),nebis)
 	build/release/bin/nebis-torture $(if $(STORE),--store $(STORE)) $(if $(GATE),--gate $(GATE)) $(ARGS)
 
-torture-upgrade:  ## Run the torture on PostgreSQL during an upgrade from release 0.6.0 and a rollback (FROM=70dbded0: from 0.5.0)
+torture-upgrade:  ## Run the torture on PostgreSQL during an upgrade from release 0.7.0 and a rollback (FROM=a33ffcd3: from 0.6.0)
 	@tools/deps upgrade
 	$(call BUILD,release) --target nebis-torture nebis
-	JOBS=$(JOBS) tests/compat/mixed-fleet build/release $(or $(FROM),a33ffcd3) $(ARGS)
+	JOBS=$(JOBS) tests/compat/mixed-fleet build/release $(or $(FROM),2a3f52a8) $(ARGS)
 
 torture-matrix: deps  ## Run the torture for every store, lock service and kind of fault (ARGS='--cycles 1 --store mysql')
 	$(call BUILD,release) --target nebis-torture

@@ -8,9 +8,9 @@ from pathlib import Path
 
 from results import BenchError
 
-VERSION = "0.6.0"
-COMMIT = "a33ffcd3"
-DEFAULTS = "0.6"
+VERSION = "0.7.0"
+COMMIT = "2a3f52a8"
+DEFAULTS = "0.7"
 
 ROOT = Path(__file__).resolve().parents[1]
 TREE = ROOT / f"build/previous-{COMMIT}"  # shared with tests/compat/mixed-fleet

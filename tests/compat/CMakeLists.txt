@@ -7,7 +7,9 @@ nebis_program(compat_user_0_4 SOURCES 0.4.0/user.cpp LINK Nebis::starter)
 nebis_program(compat_user_0_5 SOURCES 0.5.0/user.cpp LINK Nebis::starter)
 nebis_program(compat_user_0_6 SOURCES 0.6.0/user.cpp LINK Nebis::starter)
 nebis_program(compat_user_0_7 SOURCES 0.7.0/user.cpp LINK Nebis::starter Nebis::http)
-set(compat_users compat_user compat_user_0_2 compat_user_0_3 compat_user_0_4 compat_user_0_5 compat_user_0_6 compat_user_0_7)
+nebis_program(compat_user_0_8 SOURCES 0.8.0/user.cpp LINK Nebis::starter Nebis::http)
+set(compat_users compat_user compat_user_0_2 compat_user_0_3 compat_user_0_4 compat_user_0_5 compat_user_0_6 compat_user_0_7
+                 compat_user_0_8)
 foreach(program IN LISTS compat_users)
     # The source is frozen, so a new warning in it cannot be fixed.
     target_compile_options(${program} PRIVATE -w)
@@ -17,7 +19,7 @@ endforeach()
 
 # The runs of the last two releases also use the programs of all earlier ones.
 function(nebis_compat_test release part)
-    if(release VERSION_LESS 0.6.0)
+    if(release VERSION_LESS 0.7.0)
         set(NEBIS_TIER 2)
     endif()
     nebis_script_test(compat.${release}.${part}
@@ -38,12 +40,13 @@ if(NEBIS_BUILD_APPS)
             nebis_compat_test(0.5.0 ${part})
             nebis_compat_test(0.6.0 ${part})
             nebis_compat_test(0.7.0 ${part})
+            nebis_compat_test(0.8.0 ${part})
         endforeach()
     endif()
 endif()
 
 if(TARGET nebis_c AND NOT NEBIS_SANITIZE)
-    foreach(release IN ITEMS 0.2.0 0.3.0 0.4.0 0.5.0 0.6.0 0.7.0)
+    foreach(release IN ITEMS 0.2.0 0.3.0 0.4.0 0.5.0 0.6.0 0.7.0 0.8.0)
         nebis_script_test(compat.${release}.c COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/run-c" $<TARGET_FILE_DIR:nebis_c> ${release}
                           NEEDS nebis_c LABELS integration)
     endforeach()

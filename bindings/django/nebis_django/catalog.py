@@ -8,7 +8,7 @@ from .statements import Kind, kinds_of
 
 LIFETIME_SECONDS = 60
 HARMLESS_VOLATILE = ("^(random|clock_timestamp|gen_random_.*|gen_salt|uuid(_generate_)?v.*|(next|curr|last)val|"
-                     "set_config|pg_sleep|pg_.*advisory.*)$")
+                     "set_config|pg_sleep|pg_cancel_backend|pg_.*advisory.*)$")
 POSTGRES = f"""SELECT quote_ident(nspname) || '.nebis_receipt', current_setting('role'),
     (SELECT identity FROM nebis_receipt WHERE id = 'table'), (SELECT horizon FROM nebis_receipt WHERE id = 'table'),
     ARRAY(SELECT word FROM pg_get_keywords() UNION SELECT lower(proname) FROM pg_proc

@@ -4,7 +4,7 @@ import type { Queryable } from "./table";
 const LIFETIME_MILLIS = 60_000;
 const HARMLESS_VOLATILE =
   "^(random|clock_timestamp|gen_random_.*|gen_salt|uuid(_generate_)?v.*|(next|curr|last)val|set_config|pg_sleep|" +
-  "pg_.*advisory.*)$";
+  "pg_cancel_backend|pg_.*advisory.*)$";
 const QUERY = `SELECT format('%I.nebis_receipt', nspname) AS table, quote_literal(current_setting('role')) AS role,
   (SELECT identity || ' ' || horizon FROM nebis_receipt WHERE id = 'table') AS state,
   (SELECT string_agg(word, ' ') FROM (SELECT word FROM pg_get_keywords() UNION SELECT lower(proname) FROM pg_proc
