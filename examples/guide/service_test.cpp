@@ -82,7 +82,7 @@ TEST_F(GuideService, adapts_another_server) {
 
 TEST_F(GuideService, adapts_a_route_with_a_transaction) {
     const nebis::test::TemporaryFolder folder;
-    const nebis::sqlite::Database db({.path = folder.file("shop.db"), .create_schema = true});
+    const nebis::sqlite::Database db(nebis::sqlite::Options{.path = folder.file("shop.db"), .create_schema = true});
     engine = nebis::Engine::make({.store = nebis::sqlite::store(db)}).value();
     const auto runner = nebis::sqlite::runner(db);
     using Transaction = sqlite3*;
@@ -105,11 +105,9 @@ TEST_F(GuideService, survives_the_crash_test) {
     auto pay =
         engine.idempotent({.operation = "pay", .key = "#order"}, nebis::args("order"), [&](long) { ++receipts; });
     // [crash]
-    nebis::CrashTest(engine, [&](const std::string& key) {
-        pay(std::stol(key));
-    }).effect("receipts", [&] {
-          return receipts;
-      }).verify();
+    auto send = [&](const std::string& key) { pay(std::stol(key)); };
+    auto count = [&] { return receipts; };
+    nebis::CrashTest(engine, send).effect("receipts", count).verify();
     // [/crash]
     EXPECT_GT(receipts, 0);
 }

@@ -7,9 +7,12 @@
 
 #include <drogon/HttpController.h>
 #include <libpq-fe.h>
+#include <nebis/crash_test.hpp>
 #include <nebis/drogon.hpp>
 #include <nebis/drogon_orm.hpp>
 #include <nebis/postgres.hpp>
+
+#include <future>
 
 namespace {
 
@@ -109,6 +112,33 @@ void add_routes(const nebis::Engine& engine, auto order, auto pay) {
     app().registerHandler("/pay", protect(engine, shop::by_header("pay"), pay), {Post});
 }
 
+/// Responds with the report of a crash test of a body that inserts a row and also has an effect outside the database.
+void add_crash_test(const nebis::Engine& engine, const orm::DbClientPtr& db) {
+    static std::atomic<int> charges = 0;
+    const auto body = [](std::string key, Transaction tx) -> Task<> {
+        co_await tx->execSqlCoro(shop::insert(key, ""));
+        ++charges;
+    };
+    const auto pay = engine.idempotent({.operation = "tested"}, nebis::args("key"), nebis::drogon::atomic(db, body));
+    const auto request = [pay](const std::string& key) {
+        const auto answered = std::make_shared<std::promise<void>>();
+        app().getLoop()->queueInLoop([=] {
+            pay.async(
+                nebis::drogon::executor(), [answered](const auto&) { answered->set_value(); }, key);
+        });
+        answered->get_future().wait();
+    };
+    const auto rows = [db] { return db->execSqlSync("SELECT count(*) FROM paid")[0][0].as<double>(); };
+    app().registerHandler("/crash-test", [=](const HttpRequestPtr&, Callback&& send) {
+        std::thread([=] {
+            nebis::CrashTest test(engine, request);
+            const auto out = HttpResponse::newHttpResponse();
+            out->setBody(test.effect("rows", rows).effect("charges", [] { return charges.load(); }).run().text());
+            send(out);
+        }).detach();
+    });
+}
+
 Task<> buy_item(const HttpRequestPtr& in, Callback&& send, const long& item) {
     co_await sleepCoro(this_loop(), 0.001);
     send(response_for(action_of(in), std::to_string(item) + ":" + shop::note_run(key_of(in))));
@@ -148,6 +178,7 @@ int main(int, char** argv) {
         app().registerHandler("/libpq", protect(engine, shop::by_header("libpq"), pay), {Post});
     }
     add_blocking_routes(engine, db);
+    add_crash_test(engine, db);
     app().registerController(std::make_shared<Items>(engine));
 
     const auto insert = [](std::string key, Transaction tx) -> Task<> {

@@ -90,6 +90,12 @@ class DrogonCoroutinesOnPostgres(DrogonCases, PostgresCases, ServerTest):
         self.assertEqual((self.post("/libpq", "throw").status, self.rows()), (500, 0))
         self.assert_paid_once("/libpq")
 
+    def test_the_crash_test_interrupts_a_transaction_of_the_orm(self):
+        report = self.post("/crash-test", to=self.launch(self.stack)).body
+        self.assertRegex(report, "DOUBLED +die before the commit of tested +ran +rows=1 charges=2")
+        self.assertRegex(report, "DOUBLED +fail before the commit of tested +ran +rows=1 charges=2")
+        self.assertNotRegex(report, "LOST|STUCK|LOCKED|OPERATOR|rows=[02]")
+
     def test_a_fork_after_the_engine_is_open_stops_the_start(self):
         (self.folder / "relaunch").touch()
         self.addCleanup((self.folder / "relaunch").unlink)

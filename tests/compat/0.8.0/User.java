@@ -48,7 +48,7 @@ public class User {
         @Idempotent(bizType = "check", effects = Effects.EXTERNAL, keyExpression = "#order")
         public String check(String order, HealthCheckRequest request) {
             RUNS.add(order);
-            return IdempotentContext.current().getRequestId().isEmpty() ? "no id" : request.getService();
+            return IdempotentContext.current().requestId().isEmpty() ? "no id" : request.getService();
         }
     }
 

@@ -91,7 +91,8 @@ int main(int argc, char** argv) {
     expect(nebis_declare_values(operation, NEBIS_NO_VALUE, NULL, NULL) == NEBIS_OK, "declare the values");
     serve_calls(operation, strcmp(argv[1], "write") == 0);
     char* listed;
-    expect(nebis_call_admin_api(engine, "records/list", text("{}"), "compat", NULL, &listed) == NEBIS_OK, "list");
+    const nebis_bytes filter = text("{\"operation\":\"storeInC\",\"limit\":1000}");
+    expect(nebis_call_admin_api(engine, "records/list", filter, "compat", NULL, &listed) == NEBIS_OK, "list");
     expect(strstr(listed, "storeInC") != NULL, "the admin API lists the records");
     nebis_free(listed);
     nebis_close(engine);

@@ -154,7 +154,7 @@ TEST_P(PlainMySql, a_proxy_that_refuses_reads_outside_a_transaction_fails_no_cla
     acquire("first");
     int refused = 0;
     pool_->rewrite = [&](std::string sql) -> std::string {
-        if (!contains(sql, "AS one_row")) return sql;
+        if (!contains(sql, "/*+ SET_VAR") || !contains(sql, "AS one_row")) return sql;
         ++refused;
         return "SIGNAL SQLSTATE 'Y0000' SET MYSQL_ERRNO = 9006";
     };

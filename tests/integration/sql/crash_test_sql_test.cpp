@@ -39,7 +39,7 @@ protected:
         std::function<Answer(const std::string&)> checkout;
     };
     Shop open(const std::string& fatal, const std::string& lease) const {
-        const sqlite::Database file(sqlite::Options{.path = folder_.file("shop.db"), .create_schema = true});
+        const sqlite::Database file = open_file();
         const SqlDatabase database = server_ ? server_->database() : SqlDatabase{{}, sqlite::runner(file)};
         const Engine engine =
             Engine::make({.store = server_ ? database.store(records_) : sqlite::store(file),
@@ -94,9 +94,12 @@ protected:
                 }};
     }
 
+    sqlite::Database open_file() const {
+        return sqlite::Database(sqlite::Options{.path = folder_.file("shop.db"), .create_schema = true});
+    }
     std::string query(const std::string& sql) const {
         if (server_) return server_->session()->run(sql);
-        return run_on_sqlite(sqlite::Database(folder_.file("shop.db")).borrow(soon()).value().get(), sql);
+        return run_on_sqlite(open_file().borrow(soon()).value().get(), sql);
     }
     void note(const std::string& effect, const std::string& order) const {
         std::ofstream(folder_.file(effect), std::ios::app) << order << '\n';
