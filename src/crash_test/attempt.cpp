@@ -110,6 +110,7 @@ std::shared_ptr<runtime::CallWatch> Attempt::watch(const runtime::OperationState
         entry.callers.push_back(&other);
         entry.point.kind.is_in_transaction |= other.point.kind.is_atomic;
     }
+    entry.began_after_death = has_died_;
     entry.point.kind.is_outermost = entry.callers.empty() && !request.step;
     return std::make_shared<Watch>(shared_from_this(), entries_.emplace_back(std::move(entry)));
 }
@@ -156,7 +157,7 @@ Result<void> Attempt::expire_leases() {
     {
         const std::lock_guard lock(mutex_);
         for (const Entry& entry : entries_)
-            if (!entry.reply) open.push_back(entry.call.lock());
+            if (!entry.reply && !entry.began_after_death) open.push_back(entry.call.lock());
     }
     for (const auto& call : open)
         if (auto crashed = call ? call->simulate_crash() : Result<void>(); !crashed) return crashed;

@@ -87,6 +87,7 @@ private:
         std::weak_ptr<runtime::Call> call;
         const void* request_of_step = nullptr;
         std::vector<const Entry*> callers = {};
+        bool began_after_death = false;  ///< a parallel step may; it stops before it holds anything
         bool is_in_handler = false, has_died = false, has_stopped = false;
         std::function<void()> end = {};
         std::optional<Reply> reply = {};

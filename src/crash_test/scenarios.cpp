@@ -109,10 +109,9 @@ private:
         };
         for (const Fault& fault : faults_on(clean_path)) try_faults({fault});
         for (std::size_t at = 0, first_faults = all.size(); at < first_faults; ++at) {
-            const Observation seen = all[at];
-            if (seen.faults.front().dies) continue;
-            for (const Fault& second : faults_on(seen.points))
-                if (std::ranges::count(clean_path, second.point) == 0) try_faults({seen.faults.front(), second});
+            if (all[at].faults.front().dies) continue;
+            for (const Fault& second : faults_on(all[at].points))
+                if (std::ranges::count(clean_path, second.point) == 0) try_faults({all[at].faults.front(), second});
         }
         return all;
     }

@@ -188,6 +188,10 @@ void Call::on_keys_reserved(std::optional<Answer> refusal) {
 }
 
 void Call::begin_work() {
+    if (ctx_.watch && ctx_.watch->reach(CallStage::before_claim) == Interruption::death) {
+        stop_dead();
+        return;
+    }
     if (!previous_keys_.empty() && !ctx_.store().store()->waits_for_this_thread()) return reserve_previous_keys();
     if (step_.must_replay() && !ctx_.store().store()->waits_for_this_thread()) return replay_step();
     Next first;
@@ -256,7 +260,7 @@ Call::Next Call::step(Event& event) {
         return std::nullopt;
     }
     try {
-        if (ctx_.watch && dies_before(event)) return stop_dead();
+        if (ctx_.has_died()) return stop_dead();
         update_budget(event);
         note_slow_store(event);
         if (caller_gone_.load(std::memory_order_acquire) && !abandon_sent_) {

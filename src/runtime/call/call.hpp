@@ -223,7 +223,6 @@ private:
                                                 const Request& request, std::weak_ptr<Call> call);
     static void report_to_probe(const EngineContext& engine, const OperationState& operation, const Request& request,
                                 const Answer& answer);
-    bool dies_before(const Event& event);
     bool dies_before_answer(const Action& action);
     Next stop_dead();
 

@@ -73,11 +73,6 @@ void Call::report_to_probe(const EngineContext& engine, const OperationState& op
     if (const auto watch = new_watch(engine, operation, request, {})) watch->answered(answer);
 }
 
-bool Call::dies_before(const Event& event) {
-    if (event.kind == Event::Kind::start) ctx_.watch->reach(CallStage::before_claim);
-    return ctx_.has_died();
-}
-
 bool Call::dies_before_answer(const Action& action) {
     if (result_.handler_ran() && action.recorded) ctx_.watch->reach(CallStage::recorded);
     return ctx_.has_died();

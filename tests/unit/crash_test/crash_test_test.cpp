@@ -302,6 +302,27 @@ TEST_F(CrashTestsWithSteps, parallel_steps_stop_with_their_request) {
     EXPECT_THAT(scenarios(report, Verdict::needs_operator), Contains("die at the return of checkout.charge #2"));
 }
 
+TEST_F(CrashTestsWithSteps, a_parallel_step_that_begins_after_the_death_does_not_block_the_retry) {
+    const auto pay = step("charge", charge(), {.step_kind = StepKind::independent});
+    const auto handler = [&](const std::string& order, Execution& request) {
+        std::atomic<bool> has_ended = false;
+        auto other = std::async(std::launch::async, [&] {
+            eventually([&] { return has_ended || !request.holds_lease(); });
+            pay.of(request, "b")(order);
+        });
+        try {
+            pay.of(request, "a")(order);
+        } catch (...) {
+            has_ended = true;
+            throw;
+        }
+        has_ended = true;
+        other.get();
+    };
+    const CrashReport report = checkout(handler).run();
+    EXPECT_TRUE(report.passed) << report.text();
+}
+
 TEST_F(CrashTestsWithSteps, the_middle_of_a_loop_is_named_as_not_tried) {
     const auto pay = step("charge", charge());
     const CrashReport report = checkout([&](const std::string& order, Execution& request) {
