@@ -192,10 +192,15 @@ std::string problems_markdown() {
         "should check `type`, which is\n`urn:nebis:problem:` followed by one of the words below. The prefix is "
         "configurable, and the meaning of a word never changes.\n`title` and `detail` are for people. `instance` "
         "identifies the request for support. No field contains a key, a token or data\nfrom a stored request.\n";
-    for (const auto& type : table)
+    for (const auto& type : table) {
         page += "\n## " + std::string(type.word) + "\n\n**" + std::to_string(type.status) + " " +
                 std::string(type.title) + ".** " + std::string(type.meaning) +
                 "\n\nClients: " + std::string(type.remedy) + "\n";
+        if (type.word == "outcome-unknown")
+            page +=
+                "\nOn a gateway's route with receipts or for a webhook, the status is 503, so that the sender tries "
+                "again.\n";
+    }
     return page;
 }
 

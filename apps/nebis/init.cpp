@@ -62,8 +62,7 @@ std::string receipts_route(const InitFlags& flags) {
         "        # secret, and a declaration for each of these paths: docs/guide/receipts.md\n";
     text += indent + "with-receipts:\n";
     text += indent + "  paths: [" + (paths.empty() ? "/orders" : paths) + "]\n";
-    for (const char* line :
-         {"caller: users", "key-required: false", receipts.c_str()})
+    for (const char* line : {"caller: users", "key-required: false", receipts.c_str()})
         text += indent + "  " + line + "\n";
     return text;
 }

@@ -9,6 +9,7 @@ import io.nebis.spring.effects.DeclaredEffects;
 import io.nebis.spring.steps.Step;
 import java.lang.reflect.Method;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -191,6 +192,21 @@ final class OperationPolicy {
 
     boolean namesBean(String key, String value) {
         return application.namesBean(key, value);
+    }
+
+    /** Returns the settings that follow from the resolver, which may be null, and from the profile. */
+    List<String> impliedSettings(String resolver) {
+        List<String> settings = new ArrayList<>();
+        if (resolver != null) {
+            settings.addAll(List.of("on-unknown=ask", BeanResolver.SETTING + "=" + resolver));
+        } else if (effects == DeclaredEffects.EXTERNAL && requested("profile") != null
+                && requested("on-unknown") == null && !isLookup()) {
+            settings.add("on-unknown=hold"); // the profile "article" would run the method again
+        }
+        if ("article".equalsIgnoreCase(requested("profile")) && requested("final-exceptions") == null) {
+            settings.add("final-exceptions=java.lang.IllegalArgumentException"); // the profile names C++ types
+        }
+        return settings;
     }
 
     /** Returns the settings to register: the given ones, overridden by those of the annotation that name no bean. */

@@ -41,6 +41,7 @@ import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.aopalliance.intercept.MethodInvocation;
@@ -105,7 +106,8 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
         resolverName = BeanResolver.nameOf(annotation, policy, shared);
         resolver = BeanResolver.isBean(shared.beans(), resolverName)
                 ? new BeanResolver(policy.name(), resolverName, shared) : null;
-        plan = choosePlan();
+        plan = Arrays.stream(strategies).map(strategy -> strategy.plan(this)).filter(Objects::nonNull).findFirst()
+                .orElse(NO_TRANSACTION);
         if (!annotation.commitsIn().isEmpty() && (step != null || !plan.followsCompletion())) {
             throw new IllegalArgumentException("commitsIn is only for a blocking method with declared effects and "
                     + "defaults 0.6 or later, which is no step and has none. With effects = \"database\", it must "
@@ -452,15 +454,8 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
     }
 
     private NativeOperation register(NativeEngine engine, List<String> settings) {
-        if (resolver != null || !annotation.outcomeResolver().isEmpty()) {
-            settings.addAll(List.of("on-unknown=ask", BeanResolver.SETTING + "=" + resolverName));
-        } else if (effects() == DeclaredEffects.EXTERNAL && policy.requested("profile") != null
-                && policy.requested("on-unknown") == null && !policy.isLookup()) {
-            settings.add("on-unknown=hold"); // the profile "article" would run the method again
-        }
-        if ("article".equalsIgnoreCase(policy.requested("profile")) && policy.requested("final-exceptions") == null) {
-            settings.add("final-exceptions=java.lang.IllegalArgumentException"); // the profile names C++ types
-        }
+        settings.addAll(policy.impliedSettings(
+                resolver != null || !annotation.outcomeResolver().isEmpty() ? resolverName : null));
         List<String> all = policy.forEngine(settings);
         return resolver == null ? engine.register(name(), all) : engine.register(name(),
                 all.stream().filter(setting -> !setting.startsWith(BeanResolver.SETTING + "=")).toList(), resolver);
@@ -468,16 +463,6 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
 
     private Runnable trackForResolver(Invocation invocation) {
         return resolver == null ? () -> { } : BeanResolver.track(invocation);
-    }
-
-    private TransactionPlan choosePlan() {
-        for (TransactionStrategy strategy : strategies) {
-            TransactionPlan chosen = strategy.plan(this);
-            if (chosen != null) {
-                return chosen;
-            }
-        }
-        return NO_TRANSACTION;
     }
 
     NativeCall begin(Invocation invocation) {
