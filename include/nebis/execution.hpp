@@ -25,7 +25,8 @@ public:
     /// that are the same in every attempt, to pass to another system as its key.
     const std::string& key() const noexcept;
     const std::string& operation() const noexcept;
-    /// The record's primary key (column `trace_id`), made from the scope, the operation and the key.
+    /// The record's primary key (column `trace_id`), made from the scope, the operation and the key. Outside a step,
+    /// pass this to another system as its key, because two users may choose the same `key()`.
     const std::string& trace_id() const noexcept;
     /// The attempt number on this record, starting at 1.
     std::uint32_t attempt() const noexcept;

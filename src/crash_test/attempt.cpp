@@ -18,7 +18,8 @@ using runtime::Interruption;
 Reply::Kind kind_of(const Answer& answer) {
     using Kind = Reply::Kind;
     const std::string_view code = answer.error ? std::string_view(answer.error->code()) : std::string_view();
-    if (code == "stopped" || code == "outcome-unknown") return Kind::held;
+    if (code == "outcome-unknown") return Kind::held;
+    if (code == "stopped") return Kind::stopped;
     switch (answer.outcome) {
         case Outcome::fresh: return answer.failure && !answer.rejected ? Kind::failed : Kind::ran;
         case Outcome::replayed:
@@ -34,6 +35,7 @@ Reply reply_from(const Answer& answer) {
     return {.kind = kind_of(answer),
             .is_refusal = answer.rejected || answer.response.status >= 400 ||
                           payload::returned_by(answer.response) != protocol::Returned::success,
+            .has_no_result = answer.outcome == Outcome::duplicate || answer.response.tombstone,
             .is_unprotected = answer.unprotected,
             .detail = answer.error ? answer.error->text() : std::string()};
 }
@@ -46,6 +48,7 @@ std::string Fault::text() const {
     switch (point.stage) {
         case CallStage::before_claim: return verb + " before " + call;
         case CallStage::start: return verb + " at the start of " + call;
+        case CallStage::own_commit: return verb + " before the commit of " + call;
         case CallStage::end:
             if (point.kind.is_atomic) return verb + " before the commit of " + call;
             return (dies ? "die at the return of " : "lose the result of ") + call;
@@ -55,7 +58,8 @@ std::string Fault::text() const {
 }
 
 std::string_view Reply::name() const {
-    constexpr std::array names{"outcome-unknown", "mismatch", "failed", "in-progress", "ran", "replayed", "no call"};
+    constexpr std::array names{"outcome-unknown", "stopped", "mismatch", "failed",
+                               "in-progress",     "ran",     "replayed", "no call"};
     return names.at(static_cast<std::size_t>(kind));
 }
 
@@ -96,7 +100,9 @@ std::shared_ptr<runtime::CallWatch> Attempt::watch(const runtime::OperationState
     const config::OperationSettings& settings = operation.settings;
     if (settings.operation == runtime::canary_operation) return nullptr;
     Entry entry{.point = {.operation = *operation.name,
-                          .kind = {.is_atomic = settings.mode == Mode::atomic,
+                          .kind = {.is_step = request.step != nullptr,
+                                   .is_lookup = request.step && settings.step_kind == StepKind::lookup,
+                                   .is_atomic = settings.mode == Mode::atomic,
                                    .has_steps = !settings.steps.empty(),
                                    .repeats_unknown = settings.on_unknown == OnUnknown::retry,
                                    .has_resolver = settings.on_unknown == OnUnknown::ask}},
@@ -118,7 +124,7 @@ std::shared_ptr<runtime::CallWatch> Attempt::watch(const runtime::OperationState
 Interruption Attempt::reach(Entry& entry, CallStage stage) {
     const std::lock_guard lock(mutex_);
     entry.point.stage = stage;
-    entry.is_in_handler = stage == CallStage::start;
+    entry.is_in_handler = stage == CallStage::start || stage == CallStage::own_commit;
     if (!has_died_) {
         if (std::ranges::count(points_, entry.point) == 0) points_.push_back(entry.point);
         if (faults_.empty() || faults_.front().point != entry.point) return Interruption::none;
@@ -126,6 +132,7 @@ Interruption Attempt::reach(Entry& entry, CallStage stage) {
         faults_.erase(faults_.begin());
         if (!has_died_) return Interruption::failure;
     }
+    if (stage == CallStage::own_commit) return Interruption::failure;  // a parallel step, after another has died
     entry.has_died = true;
     return Interruption::death;
 }
@@ -204,6 +211,7 @@ Reply Attempt::reply() const {
             worst = *entry.reply;
     }
     if (worst.kind == Reply::Kind::failed && is_inner_call_held) worst.kind = Reply::Kind::held;
+    worst.is_refusal |= !request_error_.value_or("").empty();
     if (worst.detail.empty()) worst.detail = request_error_.value_or("");
     return worst;
 }

@@ -16,6 +16,8 @@ namespace nebis::crash_test {
 /// What the test needs to know of a protected call.
 struct CallKind {
     bool is_outermost = true;
+    bool is_step = false;
+    bool is_lookup = false;
     bool is_atomic = false;
     bool has_steps = false;
     bool repeats_unknown = false;  ///< it has `on-unknown: retry`
@@ -45,10 +47,11 @@ struct Fault {
 /// What the engine has answered to one request.
 struct Reply {
     /// The worst first.
-    enum class Kind : std::uint8_t { held, mismatch, failed, in_progress, ran, replayed, no_call };
+    enum class Kind : std::uint8_t { held, stopped, mismatch, failed, in_progress, ran, replayed, no_call };
 
     Kind kind = Kind::no_call;
-    bool is_refusal = false;  ///< a final answer that tells the client of a failure
+    bool is_refusal = false;     ///< the client is told of a failure
+    bool has_no_result = false;  ///< by the operation's settings, a repeat learns only that the request is done
     bool is_unprotected = false;
     std::string detail = {};  ///< the text of an error
 

@@ -19,12 +19,21 @@ int sign_of(double change) { return std::abs(change) < 1e-6 ? 0 : change > 0 ? 1
                            (reply.detail.empty() ? "" : " The request failed with: " + reply.detail));
 }
 
+std::string remedy_for_stuck(const Reply& last) {
+    std::string cause = "Every effect is done, but the client is told of a failure.";
+    if (last.kind < Reply::Kind::ran) cause = "The retries keep failing.";
+    if (last.kind == Reply::Kind::no_call)
+        cause = "The retry never reaches its record, because other code refuses it. Move that check into the handler.";
+    return last.detail.empty() ? cause : cause + " The error: " + last.detail;
+}
+
 }  // namespace
 
 Judge::Judge(const Plan& plan, const Observation& clean)
     : plan_(plan),
       clean_(clean.before_retry.value_or(Counts())),
-      clean_run_fails_(clean.first.kind == Reply::Kind::failed) {
+      clean_run_fails_(clean.first.kind == Reply::Kind::failed),
+      clean_run_is_refused_(clean.first.is_refusal) {
     if (std::ranges::none_of(clean.points, [](const Point& point) { return point.stage == CallStage::start; }))
         cannot_judge(
             "no protected handler of this engine ran. Send a new request for each key, and wait for its answer",
@@ -48,6 +57,8 @@ CrashReport::Row Judge::repeat(const Observation& clean) const {
     const Reply& reply = clean.retries.front();
     if (reply.kind == Reply::Kind::mismatch)
         made.remedy = "A repeat has other content. Send the same content, or declare the changing field as noise.";
+    else if (made.verdict == Verdict::stuck)
+        made.remedy = remedy_for_stuck(clean.retries.back());
     const auto counter = doubled(clean.effects, false);
     if (!counter) return made;
     if (reply.is_unprotected)
@@ -78,11 +89,11 @@ CrashReport::Row Judge::interrupted(const Observation& seen) const {
     switch (made.verdict) {
         case Verdict::doubled: made.remedy = remedy_for_double(doubled(seen.effects, false).value_or(0), seen); break;
         case Verdict::lost: made.remedy = remedy_for_loss(missing(seen.effects).value_or(0), seen); break;
-        case Verdict::stuck: made.remedy = "The retries keep failing. " + seen.retries.back().detail; break;
+        case Verdict::stuck: made.remedy = remedy_for_stuck(seen.retries.back()); break;
         case Verdict::locked:
             made.remedy =
                 "The dead attempt held a lock or a thread that the retry or a counter needed. A real kill "
-                "frees it. Take the lock inside the handler or step, or add allow_locks().";
+                "frees it. Hold no lock around a protected call or a step, or add allow_locks().";
             break;
         case Verdict::needs_operator:
             made.remedy = "The outcome stays unknown until an operator or an outcome resolver settles it.";
@@ -92,6 +103,9 @@ CrashReport::Row Judge::interrupted(const Observation& seen) const {
             break;
         case Verdict::ok: break;
     }
+    const Reply& last = seen.retries.back();
+    if (made.remedy.empty() && made.verdict < Verdict::stuck && !last.detail.empty())
+        made.remedy = "The last retry failed with: " + last.detail;
     return made;
 }
 
@@ -99,13 +113,17 @@ Judge::Verdict Judge::verdict_of(const Observation& seen) const {
     using Kind = Reply::Kind;
     if (seen.was_locked) return Verdict::locked;
     const Reply& last = seen.retries.back();
-    if (doubled(seen.effects, last.kind == Kind::held)) return Verdict::doubled;
+    if (doubled(seen.effects, last.kind <= Kind::stopped)) return Verdict::doubled;
     if (last.kind == Kind::held) return Verdict::needs_operator;
     const bool fails_as_intended = last.kind == Kind::failed && clean_run_fails_;
     if (last.kind < Kind::ran && !fails_as_intended) return Verdict::stuck;
-    if (!missing(seen.effects)) return Verdict::ok;
-    const bool has_met_failure = !seen.faults.empty() && !seen.faults.front().dies;
-    return has_met_failure && last.is_refusal && !has_effect(seen.effects) ? Verdict::undone : Verdict::lost;
+    if (!missing(seen.effects)) {
+        const bool misleads = last.is_refusal && !last.has_no_result && !clean_run_is_refused_;
+        return misleads && has_effect(seen.effects) ? Verdict::stuck : Verdict::ok;
+    }
+    const bool may_refuse =
+        !seen.faults.empty() && (!seen.faults.front().dies || seen.faults.front().point.kind.has_resolver);
+    return may_refuse && last.is_refusal && !has_effect(seen.effects) ? Verdict::undone : Verdict::lost;
 }
 
 /// An open request may stand anywhere on its path, even where a net counter is beyond its final value.
@@ -151,17 +169,23 @@ std::optional<Point> Judge::cause_of(std::size_t counter) const {
 
 std::string Judge::remedy_for_double(std::size_t counter, const Observation& seen) const {
     const auto cause = cause_of(counter);
-    if (!cause || !seen.dies_on_clean_path()) return {};
     const std::string name = "'" + plan_.counters[counter].name + "'";
+    if (seen.faults.size() == 1 && seen.faults.front().point.stage == CallStage::own_commit)
+        return "A rollback of " + seen.faults.front().point.operation + " does not undo " + name +
+               ". Give it a step, or throw OutcomeUnknown in place of NotExecuted once it has changed.";
+    if (!cause || !seen.dies_on_clean_path()) return {};
     const bool is_between_steps =
         cause->stage == CallStage::before_claim ? !cause->kind.is_outermost : cause->kind.has_steps;
     if (is_between_steps) return name + " changes outside the steps of its request. Give it a step.";
     if (cause->stage != CallStage::end) return {};
     if (cause->kind.is_atomic)
         return "A rollback of " + cause->operation + " does not undo " + name + ". Remove atomic, or give it a step.";
+    if (cause->kind.is_lookup)
+        return cause->operation + " is a lookup, which runs again after a crash. Give " + name + " another step.";
     if (cause->kind.repeats_unknown)
-        return cause->operation + " runs again if its outcome is unknown. Send execution.key() to a provider that " +
-               "deduplicates " + name + ", or remove on-unknown: retry.";
+        return cause->operation + " runs again if its outcome is unknown. Send execution." +
+               (cause->kind.is_step ? "key()" : "trace_id()") + " to a provider that deduplicates " + name +
+               ", or remove on-unknown: retry.";
     if (cause->kind.has_resolver)
         return "The resolver of " + cause->operation + " reports \"not executed\" although " + name + " has changed.";
     return {};
@@ -169,6 +193,8 @@ std::string Judge::remedy_for_double(std::size_t counter, const Observation& see
 
 std::string Judge::remedy_for_loss(std::size_t counter, const Observation& seen) const {
     const std::string name = "'" + plan_.counters[counter].name + "'";
+    if (sign_of(seen.effects[counter]) == -sign_of(clean_[counter]))
+        return name + " is undone more often than it is done. Undo it in a step that declares undoes.";
     if (!seen.faults.front().dies)
         return "After the failure, the request ends without " + name + ". Let the exception out, or undo all steps " +
                "and throw Rejected.";

@@ -53,6 +53,7 @@ private:
     const Plan& plan_;
     Counts clean_;
     bool clean_run_fails_;
+    bool clean_run_is_refused_;
     std::vector<std::pair<Point, Counts>> path_;  ///< what the deaths along the clean run's path have left
 };
 

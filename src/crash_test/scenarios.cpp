@@ -24,7 +24,7 @@ constexpr milliseconds busy_pause{20};
 constexpr milliseconds max_wait_after_lock{2000};
 
 std::string text_of_current_exception() try { throw; } catch (const std::exception& failure) {
-    return failure.what();
+    return *failure.what() != '\0' ? failure.what() : "an exception without a message";
 } catch (...) {
     return "an exception that is no std::exception";
 }
@@ -84,8 +84,8 @@ public:
         report.passed = std::ranges::none_of(report.rows, [this](const auto& row) { return fails_test(row); });
         report.notes.assign(notes_.begin(), notes_.end());
         report.notes.emplace_back(
-            "Not tried: a death inside a handler's own code, copies at once, another user, and "
-            "a failing store.");
+            "Not tried: a death inside a handler's own code, copies at once, another user, a failing store, and a "
+            "client that does not retry.");
         return report;
     }
 
@@ -125,6 +125,10 @@ private:
             };
             if (point.round >= 2 && std::ranges::any_of(path, is_later_round)) {
                 notes_.insert("Not tried: the calls of " + point.operation + " between its second and its last.");
+                continue;
+            }
+            if (point.stage == CallStage::own_commit) {
+                faults.push_back({point, false});
                 continue;
             }
             // Only unwinding through the caller's handler could roll its transaction back.

@@ -129,6 +129,7 @@ Result<FinishIn> resolve(FinishIn how, const Execution& execution) {
 
 Result<Response> response_to_store(const Execution& execution, const FinishIn& how, const Response& response,
                                    std::size_t store_limit) {
+    if (auto reached = runtime::reach_own_commit(execution.state().get()); !reached) return reached.error();
     return response_to_store(execution, execution.fencing_token(), response, how.max_response_bytes, how.retention,
                              store_limit);
 }

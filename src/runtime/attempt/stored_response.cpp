@@ -7,6 +7,7 @@
 #include "payload/spill_files.hpp"
 #include "public/refusals.hpp"
 #include "runtime/attempt/execution_state.hpp"
+#include "runtime/call/call.hpp"
 
 namespace nebis::runtime {
 
@@ -34,6 +35,11 @@ Response in_place_of(ExecutionState* state, const Response& answer, std::chrono:
     if (payload::has_credentials(answer))
         return state->spilled.emplace(state->answer_files->keep(payload::without_credentials(answer), retention));
     return state->spilled.emplace(state->answer_files->keep(answer, retention));
+}
+
+Result<void> reach_own_commit(const ExecutionState* state) {
+    if (!state || !state->call || !state->call->interrupts_own_commit()) return {};
+    return Error(ErrorKind::unavailable, "the crash test has interrupted the transaction", {}, "roll it back");
 }
 
 }  // namespace nebis::runtime

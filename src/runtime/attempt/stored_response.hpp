@@ -22,4 +22,7 @@ Result<Response> sealed_for(const ExecutionState* state, Response response, std:
 /// Notes the reference in `ExecutionState::spilled`.
 Response in_place_of(ExecutionState* state, const Response& answer, std::chrono::milliseconds retention);
 
+/// Fails if a crash test interrupts the handler at its call of `finish_in`.
+Result<void> reach_own_commit(const ExecutionState* state);
+
 }  // namespace nebis::runtime

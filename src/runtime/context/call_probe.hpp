@@ -19,9 +19,10 @@ class OperationState;
 
 enum class CallStage : std::uint8_t {
     before_claim,
-    start,     ///< the handler is about to run; if it is `atomic`, its transaction is open
-    end,       ///< the handler has ended, and nothing of its result is committed
-    recorded,  ///< the result is stored, and the caller has not got it
+    start,       ///< the handler is about to run; if it is `atomic`, its transaction is open
+    own_commit,  ///< the handler has called `finish_in`; it can fail there, but not die
+    end,         ///< the handler has ended, and nothing of its result is committed
+    recorded,    ///< the result is stored, and the caller has not got it
 };
 
 enum class Interruption : std::uint8_t { none, failure, death };

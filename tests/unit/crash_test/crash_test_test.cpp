@@ -114,10 +114,10 @@ TEST_F(CrashTests, a_retry_of_an_unknown_outcome_needs_the_providers_key) {
     const auto pay = protect(
         [&](const std::string&, Execution& execution) {
             ++charges_;
-            keys.emplace(execution.key());
+            keys.emplace(execution.trace_id());
         },
         {.on_unknown = OnUnknown::retry});
-    EXPECT_THAT(of(pay).run().text(), HasSubstr("DOUBLED: pay runs again if its outcome is unknown"));
+    EXPECT_THAT(of(pay).run().text(), HasSubstr("outcome is unknown. Send execution.trace_id() to a provider"));
     CrashTest(engine_, pay).effect("charges", [&] { return keys.size(); }).forbid_operator().verify();
     CrashTest(engine_, pay).repeatable_effect("notices", [&] { return charges_.load(); }).verify();
 }
@@ -131,6 +131,60 @@ TEST_F(CrashTests, an_effect_after_the_record_is_lost_unless_it_is_optional) {
     EXPECT_THAT(scenarios(report, Verdict::lost), ElementsAre("die after recording pay"));
     EXPECT_THAT(report.text(), HasSubstr("'charges' changes after the result is recorded"));
     CrashTest(engine_, request).optional_effect("mails", [&] { return charges_.load(); }).verify();
+}
+
+TEST_F(CrashTests, a_charge_in_the_handlers_own_transaction_is_doubled) {
+    sqlite3* opened = nullptr;
+    sqlite3_open(path().c_str(), &opened);
+    const std::unique_ptr<sqlite3, decltype(&sqlite3_close)> connection(opened, sqlite3_close);
+    sqlite3_busy_timeout(opened, 20'000);
+    const auto pay = protect([&](const std::string& order, Execution& execution) {
+        text_of(opened, "BEGIN IMMEDIATE");
+        insert(opened, order);
+        ++charges_;
+        const auto finished = sqlite::finish_in(execution, opened, {200, {}, {}});
+        text_of(opened, finished ? "COMMIT" : "ROLLBACK");
+        if (!finished) throw NotExecuted(finished.error().text());
+    });
+    const CrashReport report = of(pay).run();
+    EXPECT_THAT(scenarios(report, Verdict::doubled), ElementsAre("fail before the commit of pay"));
+    EXPECT_THAT(report.text(), HasSubstr("A rollback of pay does not undo 'charges'"));
+    CrashTest(engine_, pay).effect("rows", [this] { return orders(); }).verify();
+}
+
+TEST_F(CrashTests, a_resolver_may_refuse_only_what_did_not_happen) {
+    struct Refuses : OutcomeResolver {
+        Resolution resolve(const Record&, Deadline) override { return {Resolution::Kind::refused, {422, {}, "no"}}; }
+    };
+    const CrashReport report =
+        of(protect(charge(), {.on_unknown = OnUnknown::ask, .outcome_resolver = std::make_shared<Refuses>()})).run();
+    EXPECT_THAT(scenarios(report, Verdict::undone), ElementsAre("die at the start of pay"));
+    EXPECT_THAT(scenarios(report, Verdict::stuck), ElementsAre("die at the return of pay", "lose the result of pay"));
+    EXPECT_THAT(report.text(), HasSubstr("Every effect is done, but the client is told of a failure"));
+}
+
+TEST_F(CrashTests, a_result_that_the_retry_cannot_read_is_stuck) {
+    struct Empty : OutcomeResolver {
+        Resolution resolve(const Record&, Deadline) override { return {Resolution::Kind::happened, {}}; }
+    };
+    const auto pay = protect([this](const std::string&) { return ++charges_; },
+                             {.on_unknown = OnUnknown::ask, .outcome_resolver = std::make_shared<Empty>()});
+    EXPECT_THAT(scenarios(of(pay).run(), Verdict::stuck), Contains("die at the return of pay"));
+}
+
+TEST_F(CrashTests, a_check_that_refuses_the_retry_is_stuck) {
+    const auto pay = protect(charge());
+    std::set<std::string> paid;
+    const CrashReport report = of([&](const std::string& key) {
+                                   if (!paid.insert(key).second) throw std::runtime_error("already paid");
+                                   pay(key);
+                               }).run();
+    EXPECT_THAT(scenarios(report, Verdict::stuck), ElementsAre("repeat"));
+    EXPECT_THAT(report.text(), HasSubstr("Move that check into the handler. The error: already paid"));
+}
+
+TEST_F(CrashTests, an_operation_that_refuses_repeats_is_not_stuck) {
+    of(protect(charge(), {.on_finished = OnFinished::refuse})).verify();
 }
 
 TEST_F(CrashTests, mistakes_in_the_key_are_found_without_a_crash) {
@@ -255,6 +309,39 @@ TEST_F(CrashTestsWithSteps, a_charge_between_two_steps_is_doubled) {
                                }).run();
     EXPECT_THAT(scenarios(report, Verdict::doubled), Contains("die before checkout.ship"));
     EXPECT_THAT(report.text(), HasSubstr("'charges' changes outside the steps of its request"));
+}
+
+TEST_F(CrashTestsWithSteps, a_request_that_is_stopped_for_good_is_stuck) {
+    const auto pay = step("charge", charge());
+    const auto ship = step("ship", [] {});
+    int clock = 0;
+    const CrashReport report = checkout([&](const std::string&, Execution& request) {
+                                   pay(request, std::to_string(++clock));
+                                   ship(request);
+                               }).run();
+    EXPECT_THAT(scenarios(report, Verdict::stuck), Contains("die before checkout.ship"));
+    EXPECT_THAT(report.text(), HasSubstr("The request is stopped, because"));
+}
+
+TEST_F(CrashTestsWithSteps, a_charge_in_a_lookup_is_doubled) {
+    const auto pay = step("charge", charge(), {.step_kind = StepKind::lookup});
+    const auto handler = [&](const std::string& order, Execution& request) { pay(request, order); };
+    EXPECT_THAT(checkout(handler).run().text(), HasSubstr("DOUBLED: checkout.charge is a lookup"));
+}
+
+TEST_F(CrashTestsWithSteps, a_refund_outside_a_step_is_repeated) {
+    const auto pay = step("charge", charge());
+    const auto ship = step("ship", [] {}, {.on_unknown = OnUnknown::retry});
+    const CrashReport report = checkout([&](const std::string& order, Execution& request) {
+                                   pay(request, order);
+                                   try {
+                                       ship(request);
+                                   } catch (const NotExecuted&) {
+                                       charges_ -= 2;
+                                       throw;
+                                   }
+                               }).run();
+    EXPECT_THAT(report.text(), HasSubstr("'charges' is undone more often than it is done"));
 }
 
 TEST_F(CrashTestsWithSteps, undo_steps_are_interrupted_after_a_failure) {

@@ -24,7 +24,7 @@ class Payments(private val bank: Bank) {
     @Idempotent(bizType = "pay", effects = Effects.EXTERNAL, keyExpression = "#order.id", scope = Scope.CALLER)
     suspend fun pay(order: Order): Receipt {
         val running = coroutineContext[ReactorContext]?.context?.get(IdempotentContext::class.java)
-        return bank.charge(order, running?.attempt()?.key())
+        return bank.charge(order, running?.attempt()?.traceId())
     }
     // [/pay]
 }
