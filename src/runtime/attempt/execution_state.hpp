@@ -7,6 +7,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <limits>
 #include <memory>
 #include <mutex>
@@ -66,6 +67,8 @@ struct ExecutionState {
     std::atomic<const char*> evidence{nullptr};  ///< for the column `outcome_ref`; see identify/forwarded.hpp
 
     std::shared_ptr<StepRun> steps;  ///< null unless the operation has steps
+
+    std::function<bool()> interrupts_own_commit;  ///< set only during a crash test
 
     Call* call = nullptr;          ///< the call that this is a part of
     std::uint32_t lease_slot = 0;  ///< used only by the LeaseRenewer

@@ -7,7 +7,6 @@
 #include "payload/spill_files.hpp"
 #include "public/refusals.hpp"
 #include "runtime/attempt/execution_state.hpp"
-#include "runtime/call/call.hpp"
 
 namespace nebis::runtime {
 
@@ -38,7 +37,7 @@ Response in_place_of(ExecutionState* state, const Response& answer, std::chrono:
 }
 
 Result<void> reach_own_commit(const ExecutionState* state) {
-    if (!state || !state->call || !state->call->interrupts_own_commit()) return {};
+    if (!state || !state->interrupts_own_commit || !state->interrupts_own_commit()) return {};
     return Error(ErrorKind::unavailable, "the crash test has interrupted the transaction", {}, "roll it back");
 }
 

@@ -163,6 +163,10 @@ void Call::adopt(Admission admission) {
     snapshot_.set_fields(std::move(admission.fields));
     if (ctx_.engine->probe.was_used())
         ctx_.watch = new_watch(*ctx_.engine, *ctx_.operation, *ctx_.request, weak_from_this());
+    if (ctx_.watch)
+        ctx_.execution.interrupts_own_commit = [this] {
+            return ctx_.watch->reach(CallStage::own_commit) != Interruption::none;
+        };
 }
 
 void Call::enter_drain_latch() {

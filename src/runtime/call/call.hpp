@@ -63,8 +63,6 @@ public:
     /// For tests: ends the lease and frees the lock, and writes no result. It blocks. Call it while the handler runs,
     /// and do not let the handler answer meanwhile.
     Result<void> simulate_crash();
-    /// Returns true if a crash test makes the handler's own transaction fail.
-    bool interrupts_own_commit() const;
 
     void job_done(const std::shared_ptr<Job>& job, std::optional<Error> lost) noexcept override;
     std::shared_ptr<FlightJoiner> retain() override { return shared_from_this(); }

@@ -57,10 +57,6 @@ Result<void> Call::simulate_crash() {
     return result;
 }
 
-bool Call::interrupts_own_commit() const {
-    return ctx_.watch && ctx_.watch->reach(CallStage::own_commit) != Interruption::none;
-}
-
 /// A step belongs to the probe of its request, which may be that of a dead attempt.
 std::shared_ptr<CallWatch> Call::new_watch(const EngineContext& engine, const OperationState& operation,
                                            const Request& request, std::weak_ptr<Call> call) {
