@@ -114,8 +114,10 @@ class Records(GatewayTest):
         self.assertEqual(len(self.json("records", "list", "--status", "SUCCESS,fail", "--since", "1h")), 5)
         self.assertEqual(self.json("records", "list", "--until", "2020-01-01"), [])
         self.assertEqual(self.json("records", "list", "--operation", "pay", "--status", "fail", "--since", ""), [])
-        self.assertRegex(self.nebis("records", "list", "--operation", "payy", code=2).stderr,
-                         "(?s)no such operation.*did you mean 'pay'")
+        def misspelt():
+            return self.nebis("records", "list", "--operation", "payy", code=2).stderr
+        eventually(lambda: "did you mean" in misspelt(), "the gateway announcing its operation")
+        self.assertRegex(misspelt(), "(?s)no such operation.*did you mean 'pay'")
         limited = self.nebis("records", "list", "--limit", "2")
         self.assertEqual(len(limited.stdout.splitlines()), 3)
         self.assertIn("--all", limited.stderr)
