@@ -243,7 +243,7 @@ Result<ActionResult> Admin::settle(const Action& action, const Resolution& resol
         return admin::settle_step_again(*change, *outcome);
     if (change->found.view.has_server_error() && action.seen_status == status)
         return admin::replace_response(*change, *outcome, admin::replaced_error_detail(change->found.view));
-    if (action.seen_status == status) {
+    if (action.seen_status == status && action.seen_version == change->record().version) {
         const auto correctable = admin::has_settled_response(*state_, change->found.view);
         if (!correctable) return correctable.error();
         if (*correctable && runtime::settled_status(resolution.kind) != status)
