@@ -13,6 +13,8 @@
 
 /// The audits count attempts whose handler never started. If this environment variable names a file, each handler first
 /// appends the line `FENCING-TOKEN TRACE-ID` to it. A trace id contains the key, so use this only with test data.
+/// Each line begins with a tab, because `kill -9` can cut a write short at the end of a memory page. Readers ignore
+/// what precedes a line's last tab.
 namespace shop {
 
 inline constexpr const char* start_ledger_variable = "SHOP_START_LEDGER";
@@ -36,8 +38,8 @@ inline const int start_ledger = open_start_ledger();
 /// audit would otherwise count a handler that ran as never started.
 inline void record_start(std::uint64_t fencing_token, std::string_view trace_id) noexcept {
     if (start_ledger < 0) return;
-    std::array<char, 24> token{};
-    char* const end = std::to_chars(token.data(), token.data() + token.size() - 1, fencing_token).ptr;
+    std::array<char, 24> token{'\t'};
+    char* const end = std::to_chars(token.data() + 1, token.data() + token.size() - 1, fencing_token).ptr;
     *end = ' ';
     char newline = '\n';
     const std::array<iovec, 3> line{{{token.data(), static_cast<std::size_t>(end + 1 - token.data())},

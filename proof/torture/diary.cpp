@@ -43,8 +43,8 @@ void Diary::over() const {
 /// Without memory, which an instance may have none of.
 void Diary::enter(std::string_view what, std::string_view whose) const {
     const auto now = std::chrono::steady_clock::now().time_since_epoch();
-    std::array<char, 24> digits;
-    const auto end = std::to_chars(digits.data(), digits.data() + digits.size(),
+    std::array<char, 24> digits{'\t'};  // see NewLines
+    const auto end = std::to_chars(digits.data() + 1, digits.data() + digits.size(),
                                    std::chrono::duration_cast<std::chrono::microseconds>(now).count());
     const std::array line{part({digits.data(), end.ptr}), part(what), part(whose)};
     const std::size_t size = line[0].iov_len + line[1].iov_len + line[2].iov_len;

@@ -8,7 +8,8 @@
 
 namespace nebis::torture {
 
-/// A file that somebody else appends to, read line by line, each once.
+/// A file that somebody else appends to, read line by line, each once. A writer that may be killed begins each line
+/// with a tab: the kill can cut a write short, and the text before a line's last tab is such a fragment.
 class NewLines {
 public:
     explicit NewLines(std::string file) : file_(std::move(file)) {}
@@ -21,7 +22,7 @@ public:
         while (std::getline(file, line)) {
             if (file.eof()) break;  // a line that isn't whole yet
             read_ += line.size() + 1;
-            take(line);
+            take(line.substr(line.rfind('\t') + 1));
         }
     }
 

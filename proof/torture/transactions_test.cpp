@@ -64,6 +64,14 @@ protected:
     proof::KeyHistory history_;
 };
 
+TEST_F(TransactionsTest, a_line_that_a_kill_cut_short_is_ignored) {
+    enter(0, 100, "holds 7 ||createOrder|o-1.secret");
+    std::ofstream(diaries_[0], std::ios::app) << "\t3135 ho\t";
+    enter(0, 900, "born");
+    write(90, RecordStatus::processing, 7);
+    EXPECT_THAT(testified().locked, ElementsAre(during(100, 900, 0)));
+}
+
 TEST_F(TransactionsTest, a_record_is_locked_until_its_transaction_is_over) {
     enter(0, 0, "born");
     enter(0, 100, "holds 7 ||createOrder|o-1.secret");

@@ -59,7 +59,7 @@ UnknownRecords count_unknown(const std::string& store, const std::string& addres
     std::set<std::string> starts;
     std::ifstream ledger(start_ledger);
     if (!ledger) throw std::runtime_error("cannot read " + start_ledger);
-    for (std::string line; std::getline(ledger, line);) starts.insert(line);
+    for (std::string line; std::getline(ledger, line);) starts.insert(line.substr(line.rfind('\t') + 1));
     const std::string column = store == "postgres" ? "convert_from(trace_id, 'UTF8')" : "trace_id";
     const std::string question = "SELECT " + column + ", version FROM idempotent_record WHERE status = 4";  // UNKNOWN
     UnknownRecords counts;
