@@ -245,6 +245,13 @@ class OnServers(ChangeTest):
     def top(self, store, **settings):
         return {**NEW, "datasources": {"primary": self.sources[store]}, "local_cache_millis": 0, **settings}
 
+    def start_with_own_file(self, **settings):
+        """A gateway reloads its file when it changes, so two with different settings cannot share one."""
+        self.configure(**settings)
+        name = f"nebis-{len(list(self.folder.glob('nebis-*.yaml')))}.yaml"
+        (self.folder / name).write_text((self.folder / "nebis.yaml").read_text())
+        return self.launch("--config", name)
+
     def redis_keys(self, pattern):
         host, port = self.addresses["redis"].split(":")
         return self.run_program("redis-cli", "-h", host, "-p", port, "-a", "admin-secret", "keys",
@@ -256,7 +263,7 @@ class OnServers(ChangeTest):
         for top in first_top, second_top:
             service = self.serve()
             service.handler = lambda connection, _, url=service.url: connection.reply(201, url.encode())
-            started.append((service, self.start(top=top, upstream=service.url)))
+            started.append((service, self.start_with_own_file(top=top, upstream=service.url)))
             self.assert_fresh(self.post("evt-1"))
             eventually(cached, "the cached response")
         for service, self.gateway in started:
@@ -279,9 +286,9 @@ class OnServers(ChangeTest):
         for store in self.sources:
             with self.subTest(store):
                 top = self.top(store, table_name="unnamed")
-                self.start(top=top)
-                self.assertNotIn(SHARED, self.start(top=top).log())
-                self.start(top=top, upstream=self.serve().url)
+                self.start_with_own_file(top=top)
+                self.assertNotIn(SHARED, self.start_with_own_file(top=top).log())
+                self.start_with_own_file(top=top, upstream=self.serve().url)
                 self.assert_logged(SHARED)
 
     def test_a_cached_response_belongs_to_its_table(self):
