@@ -3,6 +3,8 @@
 
 #include <boost/beast/http/status.hpp>
 
+#include <ostream>  // the header above needs it
+
 namespace nebis::http {
 
 std::string_view reason_phrase(int status) noexcept {

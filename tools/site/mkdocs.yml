@@ -181,6 +181,7 @@ nav:
       - docs/guide/spring-writes.zh.md
       - docs/guide/spring-crash-test.zh.md
       - docs/guide/spring-connections.zh.md
+      - docs/guide/spring-operate.zh.md
       - docs/guide/spring-listeners.zh.md
       - docs/guide/spring-seata.zh.md
       - docs/guide/keys.zh.md
