@@ -2,7 +2,7 @@
 #pragma once
 
 #include "nebis/error.hpp"
-#include "runtime/context/call_probe.hpp"
+#include "runtime/attempt/call_probe.hpp"
 
 #include <chrono>
 #include <condition_variable>

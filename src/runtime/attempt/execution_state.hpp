@@ -7,7 +7,6 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <limits>
 #include <memory>
 #include <mutex>
@@ -23,6 +22,7 @@ class Sealer;
 namespace nebis::runtime {
 
 class Call;
+class CallWatch;
 class StepRun;
 
 /// The state behind an `Execution`. The call and the LeaseRenewer write it, and handlers read it on any thread.
@@ -68,7 +68,7 @@ struct ExecutionState {
 
     std::shared_ptr<StepRun> steps;  ///< null unless the operation has steps
 
-    std::function<bool()> interrupts_own_commit;  ///< set only during a crash test
+    std::shared_ptr<CallWatch> watch;  ///< null outside a crash test
 
     Call* call = nullptr;          ///< the call that this is a part of
     std::uint32_t lease_slot = 0;  ///< used only by the LeaseRenewer

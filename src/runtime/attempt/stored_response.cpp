@@ -6,6 +6,7 @@
 #include "payload/response_size.hpp"
 #include "payload/spill_files.hpp"
 #include "public/refusals.hpp"
+#include "runtime/attempt/call_probe.hpp"
 #include "runtime/attempt/execution_state.hpp"
 
 namespace nebis::runtime {
@@ -37,7 +38,7 @@ Response in_place_of(ExecutionState* state, const Response& answer, std::chrono:
 }
 
 Result<void> reach_own_commit(const ExecutionState* state) {
-    if (!state || !state->interrupts_own_commit || !state->interrupts_own_commit()) return {};
+    if (!state || !state->watch || state->watch->reach(CallStage::own_commit) == Interruption::none) return {};
     return Error(ErrorKind::unavailable, "the crash test has interrupted the transaction", {}, "roll it back");
 }
 

@@ -121,11 +121,8 @@ void Call::start(const std::shared_ptr<EngineContext>& engine, const std::shared
             call->runner_.set_handler(&arguments.second);
             call->adopt(std::move(admission));
             call->options_ = std::move(options);
-            if (call->options_.caller_gone.stop_possible()) {
-                call->on_caller_gone_.emplace(call->options_.caller_gone, [weak = std::weak_ptr<Call>(call)] {
-                    if (const auto alive = weak.lock()) alive->caller_left();
-                });
-            }
+            if (const auto& gone = call->options_.caller_gone; gone.stop_possible())
+                call->on_caller_gone_ = std::make_unique<std::stop_callback<OnCallerGone>>(gone, OnCallerGone{call});
         }
     } catch (const std::exception& fault) {
         interrupt_request_of(step.get());
@@ -162,11 +159,7 @@ void Call::adopt(Admission admission) {
     ctx_.execution.marks_writes = can_mark_writes();
     snapshot_.set_fields(std::move(admission.fields));
     if (ctx_.engine->probe.was_used())
-        ctx_.watch = new_watch(*ctx_.engine, *ctx_.operation, *ctx_.request, weak_from_this());
-    if (ctx_.watch)
-        ctx_.execution.interrupts_own_commit = [this] {
-            return ctx_.watch->reach(CallStage::own_commit) != Interruption::none;
-        };
+        ctx_.execution.watch = new_watch(*ctx_.engine, *ctx_.operation, *ctx_.request, weak_from_this());
 }
 
 void Call::enter_drain_latch() {
@@ -192,7 +185,7 @@ void Call::on_keys_reserved(std::optional<Answer> refusal) {
 }
 
 void Call::begin_work() {
-    if (ctx_.watch && ctx_.watch->reach(CallStage::before_claim) == Interruption::death) {
+    if (ctx_.execution.watch && ctx_.execution.watch->reach(CallStage::before_claim) == Interruption::death) {
         stop_dead();
         return;
     }
@@ -404,7 +397,7 @@ void Call::job_done(const std::shared_ptr<Job>& job, std::optional<Error> lost) 
 // ---- delivery
 
 Call::Next Call::answer(const Action& action) {
-    if (ctx_.watch && dies_before_answer(action)) return stop_dead();
+    if (ctx_.execution.watch && dies_before_answer(action)) return stop_dead();
     answers_.cache(action, hash_.value());
     quota_.count_verdict(action.verdict);
     flight_.set_answered(action.status);
@@ -439,7 +432,7 @@ void Call::deliver(Answer answer) {
     log_answer(ctx_, result_, answers_, answer);
     report_answer(ctx_, result_, answers_, answer);
     step_.report(result_, answer);
-    if (ctx_.watch) ctx_.watch->answered(answer);
+    if (ctx_.execution.watch) ctx_.execution.watch->answered(answer);
     if (options_.executor) return post_answer(ctx_.engine, options_, std::move(answer));
     prepare_response(*ctx_.engine, answer);
     owned_.emplace<Answer>(std::move(answer));

@@ -77,6 +77,12 @@ private:
     class BeginHandoff;
     class HostedAttempt;
     struct PostedTask;
+    struct OnCallerGone {
+        std::weak_ptr<Call> call;
+        void operator()() const {
+            if (const auto alive = call.lock()) alive->caller_left();
+        }
+    };
 
     static Deadline to_deadline(protocol::Millis until) { return Deadline(std::chrono::milliseconds(until)); }
     /// Only for the driving thread: the value changes when a blocking caller gets its answer.
@@ -258,9 +264,9 @@ private:
     RequestSnapshot snapshot_;
     std::unique_ptr<const Response> completed_response_;
     std::uint64_t awaited_version_ = 0;             ///< of the other attempt that a duplicate waits for
-    std::optional<telemetry::Resolved> ambiguous_;  ///< what is known so far about a write whose reply was lost
     Deadline claim_sent_{};                         ///< when the last begin that got a reply left its queue
     Deadline claim_lost_{};                         ///< when the last begin without a reply was given up
+    std::optional<telemetry::Resolved> ambiguous_;  ///< what is known so far about a write whose reply was lost
     bool claim_pending_ = false;                    ///< the store had not ended that begin when the last find was sent
     bool waited_for_slow_store_ = false;
     bool must_prepare_steps_ = false;
@@ -275,7 +281,7 @@ private:
 
     std::shared_ptr<const FlightResult> flight_result_;  ///< written by the leader before it closes the wait
     HandlerExit completion_;                             ///< written by `completed` before it closes the wait
-    std::optional<std::stop_callback<std::function<void()>>> on_caller_gone_;
+    std::unique_ptr<std::stop_callback<OnCallerGone>> on_caller_gone_;
 };
 
 }  // namespace nebis::runtime

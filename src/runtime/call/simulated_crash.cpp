@@ -61,7 +61,7 @@ Result<void> Call::simulate_crash() {
 std::shared_ptr<CallWatch> Call::new_watch(const EngineContext& engine, const OperationState& operation,
                                            const Request& request, std::weak_ptr<Call> call) {
     if (request.step && request.step->parent && request.step->parent->call) {
-        const auto& parent = request.step->parent->call->ctx_.watch;
+        const auto& parent = request.step->parent->call->ctx_.execution.watch;
         return parent ? parent->probe().watch(operation, request, std::move(call)) : nullptr;
     }
     const auto probe = abandoned_record(&request) ? nullptr : engine.probe.get();
@@ -74,7 +74,7 @@ void Call::report_to_probe(const EngineContext& engine, const OperationState& op
 }
 
 bool Call::dies_before_answer(const Action& action) {
-    if (result_.handler_ran() && action.recorded) ctx_.watch->reach(CallStage::recorded);
+    if (result_.handler_ran() && action.recorded) ctx_.execution.watch->reach(CallStage::recorded);
     return ctx_.has_died();
 }
 
@@ -86,12 +86,12 @@ Call::Next Call::stop_dead() {
                                               Outcome::unavailable));
     };
     if (!blocking()) {
-        ctx_.watch->stop(end);
+        ctx_.execution.watch->stop(end);
         return std::nullopt;
     }
     const auto released = std::make_shared<std::promise<void>>();
     const auto future = released->get_future();
-    ctx_.watch->stop([released] { released->set_value(); });
+    ctx_.execution.watch->stop([released] { released->set_value(); });
     future.wait();
     end();
     return std::nullopt;

@@ -24,7 +24,7 @@ struct CallContext {
     StoreClient& store() const noexcept { return *shard->store; }
     base::HashedKey key() const noexcept { return {execution.trace_id, trace_hash}; }
     bool enforced() const noexcept { return keyed && settings().enforcement == Enforcement::enforce; }
-    bool has_died() const { return watch && watch->has_died(); }
+    bool has_died() const { return execution.watch && execution.watch->has_died(); }
     /// Lets `deadline` move while the store is alive, if the operation waits for a slow store. The wait began at
     /// `since`.
     StoreDeadline while_alive(Deadline deadline, Deadline since) const noexcept {
@@ -42,7 +42,6 @@ struct CallContext {
     const Shard* shard;
     const Request* request = nullptr;  ///< null once a blocking caller has its answer
     ExecutionState execution;          ///< handed out through pointers that share ownership of the Call
-    std::shared_ptr<CallWatch> watch;  ///< null outside a crash test
     std::size_t trace_hash = 0;
     bool keyed = true;
     Clock::time_point started{};

@@ -89,7 +89,8 @@ HandlerExit HandlerRunner::run_blocking(Execution& execution) {
 }
 
 RecordStatus HandlerRunner::accept(HandlerExit&& exit) {
-    const Interruption interruption = ctx_.watch ? ctx_.watch->reach(CallStage::end) : Interruption::none;
+    const Interruption interruption =
+        ctx_.execution.watch ? ctx_.execution.watch->reach(CallStage::end) : Interruption::none;
     if (interruption == Interruption::death) return RecordStatus::unknown;
     if (!exit.failure && (interruption == Interruption::failure || ctx_.operation->take_fault(fakes::StepFault::in)))
         exit.failure = std::make_exception_ptr(OutcomeUnknown(interrupted_in_step));
@@ -131,7 +132,7 @@ std::optional<Error> HandlerRunner::seal_request(BeginRequest& begin, std::strin
 }
 
 void HandlerRunner::throw_if_interrupted(CallStage stage) const {
-    if (ctx_.watch && ctx_.watch->reach(stage) != Interruption::none)
+    if (ctx_.execution.watch && ctx_.execution.watch->reach(stage) != Interruption::none)
         throw NotExecuted("the crash test has interrupted the request");
 }
 
