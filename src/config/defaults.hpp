@@ -35,7 +35,7 @@ enum class StoreDetails : std::uint8_t { automatic, always, never };
 /// The resolved settings of one operation.
 struct OperationSettings {
     std::string operation;
-    DefaultsVersion defaults_version = DefaultsVersion::v0_2;
+    DefaultsVersion defaults_version = DefaultsVersion::v0_7;
     bool defaults_chosen = false;  ///< resolved: the configuration or the policy sets `defaults`
     Profile profile = Profile::strict;
     bool enabled = true;

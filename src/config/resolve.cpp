@@ -128,7 +128,7 @@ public:
         if (!faults_.empty()) return to_error(faults_);
         bend();
         op_.default_noise_chosen = parent_ || layer("default-noise") != Layer::built_in;
-        op_.defaults_chosen = parent_ || layer("defaults") != Layer::built_in;
+        op_.defaults_chosen = true;
         return std::move(op_);
     }
 

@@ -14,7 +14,7 @@ public enum Defaults {
      */
     public static Defaults parse(String text) {
         if (text == null) {
-            return V0_2;
+            return V0_7;
         }
         NativeLibrary.load();
         return values()[Math.max(0, Native.parseDefaults(new Packer(32).text(text).array()) - FIRST)];
