@@ -5,7 +5,6 @@
 #include "nebis/memory.hpp"
 #include "nebis/nebis.hpp"
 #include "nebis/sqlite.hpp"
-#include "support/newest_defaults.hpp"
 #include "support/order_request.hpp"
 
 #include <gtest/gtest.h>
@@ -134,7 +133,6 @@ inline Engine engine_on(std::shared_ptr<Store> store, std::string configuration 
     parts.gate = local::gate();
     parts.configuration = std::move(configuration);
     parts.options.use_environment = false;
-    parts.options.sets = test::newest_defaults(parts.configuration);
     return Engine::make(std::move(parts)).value();
 }
 

@@ -47,7 +47,7 @@ public:
         for (std::size_t i = 0; i < engines; ++i) {
             Engine::Parts parts;
             parts.store = database_.store();
-            parts.configuration = "nebis: { idempotent: { defaults: 0.4, local-cache-millis: 0 } }";
+            parts.configuration = "nebis: { idempotent: { local-cache-millis: 0 } }";
             parts.options.use_environment = false;
             engines_.push_back(Engine::make(std::move(parts)).value());
             operations_.push_back(engines_.back().operation(policy).value());

@@ -35,7 +35,7 @@ public:
         Engine::Parts parts;
         parts.store = std::move(store);
         parts.gate = std::move(gate);
-        parts.configuration = "nebis: { idempotent: { defaults: 0.4, local-cache-millis: 0 } }";
+        parts.configuration = "nebis: { idempotent: { local-cache-millis: 0 } }";
         parts.options.use_environment = false;
         Engine engine = Engine::make(std::move(parts)).value();
         policy.operation = "order";

@@ -106,7 +106,7 @@ private:
 
     Service open(const std::string& name, OnUnknown on_unknown) const {
         Engine::Parts parts{.store = store_};
-        parts.options.sets = {"defaults=0.5", "budget-millis=20s", "lock-expire-millis=60s",
+        parts.options.sets = {"budget-millis=20s", "lock-expire-millis=60s",
                               "service=" + std::string(store_->table_name())};
         parts.options.use_environment = false;
         const Engine engine = Engine::make(std::move(parts)).value();

@@ -38,8 +38,7 @@ protected:
         parts.store = world_.store();
         parts.gate = local::gate();
         parts.configuration =
-            "nebis: {idempotent: {defaults: 0.4, store-request: true, key-from-header: Idempotency-Key, " + settings +
-            "}}";
+            "nebis: {idempotent: {store-request: true, key-from-header: Idempotency-Key, " + settings + "}}";
         parts.options.use_environment = false;
         parts.options.background = false;
         const Engine one = Engine::make(std::move(parts)).value();

@@ -39,9 +39,8 @@ protected:
         Engine::Parts parts;
         parts.store = open_();
         parts.gate = local::gate();
-        parts.configuration =
-            "nebis: {idempotent: {defaults: 0.4, store-request: true, key-from-header: Idempotency-Key, " +
-            std::string(settings) + "}}";
+        parts.configuration = "nebis: {idempotent: {store-request: true, key-from-header: Idempotency-Key, " +
+                              std::string(settings) + "}}";
         parts.options.use_environment = false;
         parts.options.background = false;
         return Engine::make(std::move(parts)).value();

@@ -64,8 +64,7 @@ private:
         Engine::Parts parts;
         parts.store = std::move(store);
         parts.gate = make_gate_();
-        parts.configuration =
-            "nebis: { idempotent: { defaults: 0.4, local-cache-millis: 0, breaker: { open-millis: 50 } } }";
+        parts.configuration = "nebis: { idempotent: { local-cache-millis: 0, breaker: { open-millis: 50 } } }";
         parts.options.use_environment = false;
         Engine engine = Engine::make(std::move(parts)).value();
         Policy policy;

@@ -5,7 +5,6 @@
 #include "nebis/local.hpp"
 #include "nebis/memory.hpp"
 #include "support/http_client.hpp"
-#include "support/newest_defaults.hpp"
 
 #include <boost/json/parse.hpp>
 #include <gtest/gtest.h>
@@ -29,7 +28,6 @@ protected:
     Engine engine(const std::string& configuration = {}, std::shared_ptr<Store> store = memory::store()) {
         OpenOptions options;
         options.use_environment = false;
-        options.sets = test::newest_defaults(configuration);
         return Engine::make({.store = std::move(store),
                              .gate = local::gate(),
                              .configuration = configuration,

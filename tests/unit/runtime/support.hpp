@@ -4,7 +4,6 @@
 #include "nebis/local.hpp"
 #include "nebis/memory.hpp"
 #include "nebis/nebis.hpp"
-#include "support/newest_defaults.hpp"
 #include "support/order_request.hpp"
 
 #include <gtest/gtest.h>
@@ -28,7 +27,6 @@ inline Engine engine_on(std::shared_ptr<Store> store, std::string configuration 
     parts.drivers = std::move(drivers);
     parts.configuration = std::move(configuration);
     parts.options.use_environment = false;
-    parts.options.sets = test::newest_defaults(parts.configuration);
     return Engine::make(std::move(parts)).value();
 }
 
