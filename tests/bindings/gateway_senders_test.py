@@ -22,8 +22,7 @@ class GatewaySenders(GatewayTest):
                  "order": {"caller": "credential-bound", "key_expression": "#body.order", "local_cache_millis": 0},
                  "keyed": {"caller": "credential-bound"},
                  "known": {"caller": "login", "local_cache_millis": 0}}
-        routes = {f"{name}{minor}": route(f"/v{minor}/{name}", defaults=f"0.{minor}", **settings)
-                  for name, settings in kinds.items() for minor in (3, 4)}
+        routes = {name: route(f"/{name}", **settings) for name, settings in kinds.items()}
         self.start(store="sqlite", top={"duplicate_handler": "wait", "wait_millis": 30_000}, routes=routes,
                    trusted_proxies=["127.0.0.0/8"], callers={"login": {"type": "trusted-header", "header": "X-Login"}})
         cases = self.run_program(sys.executable, Path(__file__).resolve().with_name("sender_cases.py"),

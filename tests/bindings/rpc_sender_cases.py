@@ -21,19 +21,19 @@ class RemoteCalls(sender_cases.Senders):
 
     def test_every_name_of_a_credential_counts(self):
         for name in ("X-Token", "satoken", "Blade-Auth", "X-Session-Id"):
-            self.assert_apart("/v4/order", {name: "ann"}, {name: "bob"})
+            self.assert_apart("/order", {name: "ann"}, {name: "bob"})
 
     def test_the_id_of_a_transaction_may_differ(self):
         for credential in ({}, {"X-Token": "ann"}, {"Cookie": "v=1"}):
-            self.assert_same("/v4/order", credential | {"TX_XID": "1"}, credential | {"TX_XID": "2"})
+            self.assert_same("/order", credential | {"TX_XID": "1"}, credential | {"TX_XID": "2"})
 
     def test_the_refusal_names_the_remedy(self):
-        scene = sender_cases.Scene("/v4/content")
+        scene = sender_cases.Scene("/content")
         self.assert_fresh(scene.send({"X-Token": "ann"}))
         self.assertIn("scope: public", self.assert_refused(scene.send({"X-Token": "bob"})))
 
     def test_concurrent_senders_do_not_share_the_response(self):
-        scene = sender_cases.Scene("/v4/content")
+        scene = sender_cases.Scene("/content")
         users = ["ann", "bob"] * 3
         with concurrent.futures.ThreadPoolExecutor(len(users)) as pool:
             responses = list(pool.map(lambda user: scene.send({"X-Token": user}), users))

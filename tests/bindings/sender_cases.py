@@ -3,8 +3,8 @@
 
 Usage: sender_cases.py PORT [unittest arguments]
 
-The service on that loopback port has these POST routes under /v3 and /v4, with the defaults "0.3" and "0.4". Each run
-returns a body that no other run does, and takes 300 ms if the request's body contains "slow". Duplicates wait.
+The service on that loopback port has these POST routes. Each run returns a body that no other run does, and takes 300 ms
+if the request's body contains "slow". Duplicates wait.
 
     /content   the key is the whole request
     /public    the same, shared on purpose
@@ -22,7 +22,6 @@ import sys
 import unittest
 import uuid
 
-EVERY_VERSION = ("v3", "v4")
 TRACING = ("traceparent", "X-Request-Id", "X-B3-TraceId", "X-Amzn-Trace-Id", "sentry-trace", "X-Timestamp", "CF-Ray",
            "Idempotency-Fencing-Token")
 
@@ -77,33 +76,29 @@ class Senders(unittest.TestCase):
             self.assert_replay(scene.send(other), first)
 
     def test_two_accounts_of_one_user(self):
-        for version in EVERY_VERSION:
-            for route, user in (("known", {"X-Login": "ann"}), ("keyed", {"Authorization": "Bearer ann"}),
-                                ("content", {"Authorization": "Bearer ann"})):
-                for name in ("X-Workspace-Id", "X-Project-Id", "Stripe-Account"):
-                    self.assert_apart(f"/{version}/{route}", user | {name: "north"}, user | {name: "south"})
-                self.assert_apart(f"/{version}/{route}", user, user | {"X-Workspace-Id": "south"})
+        for route, user in (("known", {"X-Login": "ann"}), ("keyed", {"Authorization": "Bearer ann"}),
+                            ("content", {"Authorization": "Bearer ann"})):
+            for name in ("X-Workspace-Id", "X-Project-Id", "Stripe-Account"):
+                self.assert_apart(f"/{route}", user | {name: "north"}, user | {name: "south"})
+            self.assert_apart(f"/{route}", user, user | {"X-Workspace-Id": "south"})
 
     def test_two_known_users_both_run(self):
-        for version in EVERY_VERSION:
-            scene = Scene(f"/{version}/known")
-            ann, bob = (self.assert_fresh(scene.send({"X-Login": name})) for name in ("ann", "bob"))
-            self.assertNotEqual(ann, bob)
-            self.assert_replay(scene.send({"X-Login": "ann"}), ann)
+        scene = Scene("/known")
+        ann, bob = (self.assert_fresh(scene.send({"X-Login": name})) for name in ("ann", "bob"))
+        self.assertNotEqual(ann, bob)
+        self.assert_replay(scene.send({"X-Login": "ann"}), ann)
 
     def test_a_known_user_retries_with_a_new_token_from_another_network(self):
-        for version in EVERY_VERSION:
-            self.assert_same(f"/{version}/known", {"X-Login": "ann", "Authorization": "Bearer 1"},
-                             {"X-Login": "ann", "Authorization": "Bearer 2", "address": "127.0.0.2"})
+        self.assert_same("/known", {"X-Login": "ann", "Authorization": "Bearer 1"},
+                         {"X-Login": "ann", "Authorization": "Bearer 2", "address": "127.0.0.2"})
 
     def test_users_that_nebis_does_not_know_send_the_same_content(self):
-        for version in EVERY_VERSION:
-            for name, ann, bob in (("user-info", "ann", "bob"), ("X-Badge", "1", "2"), ("Cookie", "v=1", "v=2"),
-                                   ("Cookie", "JSESSIONID=1", "JSESSIONID=2")):
-                self.assert_apart(f"/{version}/content", {name: ann}, {name: bob})
-                self.assert_apart(f"/{version}/content", {name: ann}, {})
-            shared = {"Authorization": "Bearer edge"}
-            self.assert_apart(f"/{version}/content", shared | {"X-Badge": "1"}, shared | {"X-Badge": "2"})
+        for name, ann, bob in (("user-info", "ann", "bob"), ("X-Badge", "1", "2"), ("Cookie", "v=1", "v=2"),
+                               ("Cookie", "JSESSIONID=1", "JSESSIONID=2")):
+            self.assert_apart("/content", {name: ann}, {name: bob})
+            self.assert_apart("/content", {name: ann}, {})
+        shared = {"Authorization": "Bearer edge"}
+        self.assert_apart("/content", shared | {"X-Badge": "1"}, shared | {"X-Badge": "2"})
 
     def test_no_other_difference_is_accepted_for_a_key_from_the_content(self):
         for route in ("content", "order"):
@@ -111,10 +106,10 @@ class Senders(unittest.TestCase):
                                      ("X-Forwarded-For", "192.0.2.1", "192.0.2.2"), ("X-Request-Owner", "a", "b"),
                                      ("baggage", "userId=1", "userId=2"), ("user-info", "ann", "bob"),
                                      ("Host", "north.shop.example", "south.shop.example")):
-                self.assert_apart(f"/v4/{route}", {name: one}, {name: other})
+                self.assert_apart(f"/{route}", {name: one}, {name: other})
 
     def test_the_refusal_names_the_remedy(self):
-        scene = Scene("/v4/content")
+        scene = Scene("/content")
         self.assert_fresh(scene.send({"User-Agent": "Firefox"}))
         self.assertIn("scope: public", self.assert_refused(scene.send({"User-Agent": "Safari"})))
 
@@ -123,30 +118,23 @@ class Senders(unittest.TestCase):
             return {name: f"try-{number}" for name in TRACING} | {
                 "Cookie": f"visitor=7; _ga_X={number}", "baggage": f"sentry-trace_id={number},userId=7",
                 "X-Forwarded-For": f"192.0.2.1, 127.0.1.{number}"}
-        for version in EVERY_VERSION:
-            for route in ("content", "order", "keyed"):
-                self.assert_same(f"/{version}/{route}", attempt(1), attempt(2))
+        for route in ("content", "order", "keyed"):
+            self.assert_same(f"/{route}", attempt(1), attempt(2))
 
     def test_a_random_key_may_be_retried_from_another_network(self):
-        for version in EVERY_VERSION:
-            self.assert_same(f"/{version}/keyed", {"Authorization": "Bearer ann"},
-                             {"Authorization": "Bearer ann", "address": "127.0.0.2"})
+        self.assert_same("/keyed", {"Authorization": "Bearer ann"},
+                         {"Authorization": "Bearer ann", "address": "127.0.0.2"})
 
     def test_a_random_key_is_bound_to_its_credential(self):
         for name in ("Authorization", "X-Api-Key", "X-Badge"):
-            self.assert_apart("/v4/keyed", {name: "ann"}, {name: "bob"})
-
-    def test_a_callback_from_another_server_is_still_a_retry_with_older_defaults(self):
-        self.assert_same("/v3/order", {"X-Signature": "1", "User-Agent": "bank/1"},
-                         {"X-Signature": "2", "User-Agent": "bank/2", "address": "127.0.0.2"})
+            self.assert_apart("/keyed", {name: "ann"}, {name: "bob"})
 
     def test_the_public_scope_shares(self):
-        for version in EVERY_VERSION:
-            self.assert_same(f"/{version}/public", {"user-info": "ann", "Cookie": "v=1"},
-                             {"user-info": "bob", "Cookie": "v=2", "address": "127.0.0.2"})
+        self.assert_same("/public", {"user-info": "ann", "Cookie": "v=1"},
+                         {"user-info": "bob", "Cookie": "v=2", "address": "127.0.0.2"})
 
     def test_concurrent_senders_do_not_share_the_response(self):
-        scene = Scene("/v4/content", "slow")
+        scene = Scene("/content", "slow")
         browsers = ["Firefox", "Safari"] * 3
         with concurrent.futures.ThreadPoolExecutor(len(browsers)) as pool:
             responses = list(pool.map(lambda browser: scene.send({"User-Agent": browser}), browsers))
