@@ -6,7 +6,6 @@
 # `nebis config schema` describes every key.
 nebis:
   idempotent:
-    defaults: "0.7"
     # Name the service before its first start if it will share a database with others. To name it later, also set
     # `previous-service: unnamed`.
     # service: shop

@@ -17,4 +17,4 @@ WORKDIR /var/lib/nebis
 VOLUME /var/lib/nebis
 EXPOSE 8080
 ENTRYPOINT ["nebis"]
-CMD ["gateway", "--defaults", "0.7", "--demo", "--listen", "0.0.0.0:8080"]
+CMD ["gateway", "--demo", "--listen", "0.0.0.0:8080"]

@@ -16,7 +16,6 @@ data:
   nebis.yaml: |
     nebis:
       idempotent:
-        defaults: "0.7"
         service: shop  # each service that shares the database needs its own name
         gateway:
           listen: 0.0.0.0:8080

@@ -25,7 +25,7 @@ from server_kinds.base import HOST, free_port
 
 ROOT = Path(__file__).resolve().parents[2]
 CHART = "deploy/helm/nebis"
-RELEASE_0_5 = "70dbded0"
+PREVIOUS_RELEASE = "dfcb3cc6"
 PATIENCE = 300
 
 
@@ -97,14 +97,14 @@ class Helm3(unittest.TestCase):
     @classmethod
     def setUpClass(cls) -> None:
         cls.folder = Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="nebis-helm-")))
-        archive = subprocess.check_output(["git", "-C", ROOT, "archive", RELEASE_0_5, CHART])
+        archive = subprocess.check_output(["git", "-C", ROOT, "archive", PREVIOUS_RELEASE, CHART])
         subprocess.run(["tar", "-x", "-C", cls.folder], input=archive, check=True)
         cls.server = ApiServer(cls.enterClassContext(contextlib.ExitStack()), cls.folder)
 
     def setUp(self) -> None:
         self.namespace = f"test-{secrets.token_hex(4)}"
         self.config_maps = f"/api/v1/namespaces/{self.namespace}/configmaps"
-        self.chart, self.chart_0_5 = ROOT / CHART, self.folder / CHART
+        self.chart, self.previous_chart = ROOT / CHART, self.folder / CHART
         self.revisions: list[Pod] = []
 
     def helm(self, *arguments: str | Path, code: int = 0) -> str:
@@ -157,36 +157,29 @@ class Helm3(unittest.TestCase):
         self.roll_back(1)
 
     def test_installs_again_after_an_uninstall(self) -> None:
-        for chart in self.chart_0_5, self.chart, self.chart:
+        for chart in self.previous_chart, self.chart, self.chart:
             self.deploy(chart, "a")
             self.deploy(self.chart, "b")
             self.helm("uninstall", "shop")
 
-    def test_rolls_back_to_each_revision_of_chart_0_5(self) -> None:
-        self.deploy(self.chart_0_5, "a")
-        self.deploy(self.chart_0_5, "b")
+    def test_rolls_back_to_each_revision_of_the_previous_chart(self) -> None:
+        self.deploy(self.previous_chart, "a")
+        self.deploy(self.previous_chart, "b")
         self.deploy(self.chart, "c")
         self.roll_back(2)
         self.deploy(self.chart, "c")
         self.deploy(self.chart, "d")
         self.roll_back(1)
 
-    def test_chart_0_5_rolls_back_by_the_second_try(self) -> None:
-        self.deploy(self.chart_0_5, "a")
-        self.deploy(self.chart_0_5, "b")
-        if self.version == "3":
-            self.assertIn("no ConfigMap with the name", self.helm("rollback", "shop", "1", code=1))
-        self.roll_back(1)
-
-    def test_upgrades_from_chart_0_5_with_the_same_settings(self) -> None:
-        old = self.deploy(self.chart_0_5, "a")
-        new = self.deploy(self.chart, "a", "--set-string=settings.defaults=0.5")
+    def test_upgrades_from_the_previous_chart_with_the_same_settings(self) -> None:
+        old = self.deploy(self.previous_chart, "a")
+        new = self.deploy(self.chart, "a", "--set-string=settings.defaults=0.7")
         self.assertEqual(new.settings, old.settings)
         self.roll_back(1)
         self.roll_back(2)
 
     def test_a_stuck_upgrade_is_rolled_back(self) -> None:
-        for chart in self.chart_0_5, self.chart:
+        for chart in self.previous_chart, self.chart:
             before = self.deploy(chart, "a")
             # Without nodes, no roll-out ever finishes.
             error = self.upgrade(self.chart, "b", self.roll_back_on_failure, "--timeout=15s", code=1)

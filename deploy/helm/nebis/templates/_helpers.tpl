@@ -1,7 +1,6 @@
 {{- define "nebis.settings" -}}
 nebis:
   idempotent:
-    defaults: "0.7"
     service: {{ .Release.Name | quote }}
     gateway:
       listen: 0.0.0.0:8080
