@@ -9,10 +9,7 @@ namespace {
 http::Reply health_reply(const Health& health, bool stopping) {
     std::string body = stopping ? "stopping\n" : health.ready ? "ok\n" : "unavailable\n";
     for (const std::string& name : health.away) body += name + ": unavailable\n";
-    http::Reply reply = text_reply(stopping || !health.ready ? 503 : 200, std::move(body));
-    // Not in the body, which a probe may compare with "ok".
-    if (!health.defaults_warning.empty()) reply.headers.push_back({"Nebis-Warning", health.defaults_warning});
-    return reply;
+    return text_reply(stopping || !health.ready ? 503 : 200, std::move(body));
 }
 
 }  // namespace
