@@ -146,7 +146,7 @@ class Selftest(CommandTest):
     def test_it_leaves_no_row(self):
         source = {"url": f"postgres://app:app-secret@{os.environ['NEBIS_TEST_POSTGRES']}/postgres",
                   "create_schema": True}
-        self.configure(top={"defaults": "0.4", "service": "shop", "datasources": {"primary": source}, "lock": REDIS,
+        self.configure(top={"service": "shop", "datasources": {"primary": source}, "lock": REDIS,
                             "key_prefix": "lock:", "canary": {"enabled": True}})
         self.passes_quietly(40)
         tables = sql("SELECT tablename FROM pg_tables WHERE schemaname = 'public'").split()

@@ -20,7 +20,7 @@ import access_test
 import api_test
 import bulk_api_test
 from admin_support import ROOT, AdminTest, Client, basic, eventually, main
-from support import DEFAULTS, ENVIRONMENT, dashed
+from support import ENVIRONMENT, dashed
 
 LIBRARY = Path(sys.argv.pop(2)).resolve()
 PORTABLE = "jni" not in LIBRARY.name
@@ -88,7 +88,7 @@ class Embedded(AdminTest):
             "spring.datasource": {"url": f"jdbc:{'postgresql' if POSTGRES else 'mysql'}://{ADDRESS}/{self.database}",
                                   "username": "app", "password": "app-secret", "hikari.minimum-idle": 1},
             "nebis.connections": "application" if PORTABLE else "native",
-            "nebis.idempotent": {"defaults": DEFAULTS, "datasources.primary.create-schema": True,
+            "nebis.idempotent": {"datasources.primary.create-schema": True,
                                  "limits.start-timeout-millis": "60s", "dashboard": dashboard, **dashed(top)}})
 
     def start_admin(self, dashboard=None, top=None, pay=None, more_routes=None, **gateway):

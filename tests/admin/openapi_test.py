@@ -76,14 +76,14 @@ class OpenApi(Checkouts, AdminTest):
         self.call("bulk/jobs/{id}/stop", 200, self.call("bulk/jobs", body={"action": "purge"}), body={})
 
     def call_step_routes(self) -> None:
-        config = self.write_shop("shop.yaml", SQLITE | {"path": "shop.db"}, defaults="0.5")
+        config = self.write_shop("shop.yaml", SQLITE | {"path": "shop.db"})
         self.stop_request(config, "SO-1")
         self.api = self.start_dashboard("--config", config)
         [request] = self.call("records", query="?unfinished=true")["records"]
         self.call("records/{id}", 200, self.call("records/{id}", 200, request)["progress"]["steps"][0])
         for status in (200, 409):
             self.call("records/{id}/accept", status, request, body={"version": request["version"], "reason": "checked"})
-        self.leave_effects(self.write_shop("new.yaml", SQLITE | {"path": "shop.db"}, defaults="0.6"), "SO-2")
+        self.leave_effects(config, "SO-2")
         [entry] = self.call("records", query="?standing=true")["records"]
         for status in (200, 409):
             self.call("records/{id}/acknowledge", status, entry, body={"version": entry["version"], "reason": "paid"})

@@ -84,7 +84,7 @@ class PasswordFile(SecretTest):
         self.assertFalse((self.folder / "new.db").exists())
 
     def test_a_password_change_is_an_outage_until_the_file_follows(self):
-        self.start(top={"defaults": "0.4", "service": "rotation", "local_cache_millis": 0,
+        self.start(top={"service": "rotation", "local_cache_millis": 0,
                         "datasources": {"primary": SOURCE}})
         first = self.assert_fresh(self.post("before"))
 

@@ -43,7 +43,7 @@ class ServerErrors(StoresTest):
         self.assertEqual(self.nebis(*command, code=0)["plan"]["to_free"], 1)
 
     def test_only_the_first_sender_gets_the_new_response(self) -> None:
-        self.start_admin(top={"defaults": "0.5"}, pay={"caller": "credential-bound"})
+        self.start_admin(pay={"caller": "credential-bound"})
         ada, eve = {"X-Token": "ada"}, {"X-Token": "eve"}
         self.answer(500)
         self.pay("order-1", headers=ada)

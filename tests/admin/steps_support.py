@@ -14,7 +14,7 @@ class Checkouts:
     """For a test with a `folder`."""
 
     def write_shop(self, name, store, **top):
-        settings = {"defaults": "0.4", "datasources": {"primary": store}, "lock_expire_millis": 3000, **top}
+        settings = {"datasources": {"primary": store}, "lock_expire_millis": 3000, **top}
         (self.folder / name).write_text(json.dumps({"nebis": {"idempotent": dashed(settings)}}))
         return name
 

@@ -42,8 +42,8 @@ class StepsTest(Checkouts, StoresTest):
         self.nebis(*settle, "--body", "null")
         self.assertEqual(self.check_out(config, "SO-1002"), (["points"], "done"))
         self.assertEqual(self.check_out(config, "SO-1002"), ([], "done"))
-        self.keeps_the_rules_on(self.changed(config, "new", defaults="0.5"))
-        self.lists_standing_effects_on(self.changed(config, "newest", defaults="0.6"))
+        self.keeps_the_rules_on(config)
+        self.lists_standing_effects_on(config)
 
     def lists_standing_effects_on(self, config: str) -> None:
         self.leave_effects(config, "SO-3001")
@@ -154,7 +154,7 @@ class Steps(StepsTest):
         self.assertEqual(self.check_out(moved, "SO-1002", caller="bob"), (EFFECTS[1:], "done"))
 
     def test_a_stopped_request_survives_a_split_a_new_seal_and_a_copy(self) -> None:
-        config = self.write_shop("shop.yaml", SQLITE, defaults="0.5", seal=SEAL)
+        config = self.write_shop("shop.yaml", SQLITE, seal=SEAL)
         self.stop_request(config, "SO-1")
         request = self.request_of(config, "SO-1")
         self.assertIsNone(request["response"])
@@ -171,7 +171,7 @@ class Steps(StepsTest):
         self.sql("UPDATE idempotent_record SET expire_time = create_time")
         del seal["keys"]["k1"]
         self.start_servers()
-        moved = self.write_shop("moved.yaml", self.postgres | {"archive": False}, defaults="0.5", seal=seal)
+        moved = self.write_shop("moved.yaml", self.postgres | {"archive": False}, seal=seal)
         self.nebis("copy", "--config", config, "--to", moved)
         config = self.changed(moved, "split", operations={"checkout": {"shards": ["idempotent_record", "second"]}})
         split = self.run_program(NEBIS, "split", "--operation", "checkout", "--config", config)
@@ -180,7 +180,7 @@ class Steps(StepsTest):
         self.assertEqual(self.check_out(config, "SO-1", variant="card"), (["points"], "done"))
 
     def test_the_troubleshooting_page_corrects_a_step_and_accepts_a_difference(self) -> None:
-        config = self.write_shop("shop.yaml", SQLITE, defaults="0.5")
+        config = self.write_shop("shop.yaml", SQLITE)
         self.check_out(config, "SO-2", "in charge", variant="card")
         self.stop_request(config, "SO-1")
         step = eventually(lambda: self.records(config, "--unsettled"), "the step's lease to end")[0]["id"]
@@ -195,7 +195,7 @@ class Steps(StepsTest):
         self.assertIn({"name": "Nebis-Refusal-Type", "value": "com.shop.CardRefused"}, shown["response"]["headers"])
 
     def test_an_operator_triggers_the_callback_for_abandoned_requests(self) -> None:
-        config = self.write_shop("shop.yaml", SQLITE, defaults="0.5", analysis={"interval_millis": 200})
+        config = self.write_shop("shop.yaml", SQLITE, analysis={"interval_millis": 200})
         for order in ("SO-1", "SO-2"):
             self.check_out(config, order, "after charge", variant="card")
         shop = self.serve_shop(config)

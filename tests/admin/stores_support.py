@@ -34,7 +34,7 @@ class StoresTest(AdminTest):
     def write(self, name: str, store: Settings, **top: Any) -> str:
         """Writes a gateway's configuration, and returns the name of the file."""
         (self.folder / "spill").mkdir(exist_ok=True)
-        self.configure({"defaults": "0.4", "service": "shop", "datasources": {"primary": store},
+        self.configure({"service": "shop", "datasources": {"primary": store},
                         "analysis": {"interval_millis": 200}, "spill": {"folder": "spill"}, **top},
                        trusted_proxies=["127.0.0.1"], drain_notice_millis=0,
                        callers={"users": {"type": "trusted-header", "tenant_header": "X-Org"}},

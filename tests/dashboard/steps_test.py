@@ -35,7 +35,7 @@ class Steps(Checkouts, PageTest):
         self.assertEqual(self.check_out(config, "SO-1001"), (["points"], "done"))
 
     def test_an_operator_acknowledges_standing_effects(self) -> None:
-        config = self.write_shop("shop.yaml", SQLITE, defaults="0.6")
+        config = self.write_shop("shop.yaml", SQLITE)
         self.leave_effects(config, "SO-1001")
         self.api = self.start_dashboard("--config", config)
         self.visit()
@@ -50,7 +50,7 @@ class Steps(Checkouts, PageTest):
         self.find(".badge", "Closed")
 
     def test_an_operator_accepts_a_difference(self) -> None:
-        config = self.write_shop("shop.yaml", SQLITE, defaults="0.5")
+        config = self.write_shop("shop.yaml", SQLITE)
         self.stop_request(config, "SO-1001")
         self.api = self.start_dashboard("--config", config)
         self.visit("records?unfinished=true")

@@ -27,11 +27,6 @@ if(TARGET nebis)
         LABELS integration TIMEOUT 300 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
     nebis_script_test(gateway.deploy_long COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/deploy_test.py" $<TARGET_FILE:nebis>
                       LABELS integration long TIMEOUT 1800 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1 RESTARTS=20)
-    # The fixture's defaults are the newest. These files hold for the oldest too.
-    foreach(topic IN ITEMS binding callers headers limits never_twice proxy records replay routes tls webhooks)
-        nebis_script_test(gateway.${topic}_with_0_2 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/${topic}_test.py" $<TARGET_FILE:nebis>
-                          LABELS integration TIMEOUT 300 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1 NEBIS_TEST_DEFAULTS=0.2 TIER 3)
-    endforeach()
     # These also need Chromium, Go, a JDK, nginx, PHP-FPM, zsh or fish.
     foreach(topic IN ITEMS browser clients guide key_tools php)
         nebis_script_test(gateway.${topic} COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/${topic}_test.py" $<TARGET_FILE:nebis>

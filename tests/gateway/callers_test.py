@@ -5,7 +5,7 @@ import time
 from pathlib import Path
 
 from pki import Signer, hmac_jwt, jwt
-from support import OLDEST, GatewayTest, main, route
+from support import GatewayTest, main, route
 
 ISSUER = "https://login.test"
 
@@ -19,9 +19,8 @@ def bearer(token):
 
 
 class CallerTest(GatewayTest):
-    def start_with(self, trusted=(), top=None, **caller):
-        self.start(top=top, callers={"users": caller}, routes={"orders": route(caller="users")},
-                   trusted_proxies=list(trusted))
+    def start_with(self, trusted=(), **caller):
+        self.start(callers={"users": caller}, routes={"orders": route(caller="users")}, trusted_proxies=list(trusted))
 
     def assert_scoped(self, ada, ada_again, bob):
         first = self.assert_fresh(self.post(headers=ada))
@@ -113,7 +112,7 @@ class ForwardAuth(CallerTest):
             connection.reply(200, b"", {"X-Forwarded-User": user})
 
     def test_scopes_by_the_answer_and_sees_a_revocation_at_once(self):
-        self.start_with(top=OLDEST, type="forward-auth", url=self.auth.url, timeout_millis="30s")
+        self.start_with(type="forward-auth", url=self.auth.url, timeout_millis="30s")
         self.assert_scoped({**bearer("a1"), "X_Forwarded_User": "root"}, bearer("a2"), bearer("b1"))
         self.assertEqual(self.seen("X-Forwarded-User"), ["ada", "bob"])
         self.assertEqual(self.seen("X_Forwarded_User"), [None, None])

@@ -5,9 +5,8 @@ import json
 import sqlite3
 import subprocess
 
-from support import HERE, NEBIS, OLDEST, GatewayTest, eventually, free_port, main, route
+from support import HERE, NEBIS, GatewayTest, eventually, free_port, main, route
 
-NEW = {"defaults": "0.4"}
 HIDDEN = "so their retries would run again"
 SHARED = "two services may share this operation"
 
@@ -76,7 +75,7 @@ class Routes(ChangeTest):
         routes = {"pay": bound("/orders")}
         self.configure(store="sqlite", routes=routes)
         self.assertTrue(self.gateway.reload())
-        self.start(store="sqlite", routes=routes, upstream=self.service.url.replace("127.0.0.1", "localhost"), top=NEW)
+        self.start(store="sqlite", routes=routes, upstream=self.service.url.replace("127.0.0.1", "localhost"))
         self.assert_old_records_answer()
 
     def test_the_resolver_of_the_new_route_settles_an_old_record(self):
@@ -112,11 +111,9 @@ class Routes(ChangeTest):
         self.assert_fresh(self.post("paid"))
         self.assertIn("accept-key-rule", self.nebis("records", "audit"))
 
-    def test_a_start_is_refused_only_under_the_new_defaults(self):
+    def test_a_start_with_another_key_rule_is_refused(self):
         self.gateway.stop()
-        self.refused_start(store="sqlite", top=NEW, routes={"pay": route("/orders")})
-        self.start(store="sqlite", top=OLDEST, routes={"pay": route("/orders")})
-        self.assert_logged(HIDDEN)
+        self.refused_start(store="sqlite", routes={"pay": route("/orders")})
 
     def test_a_start_is_refused_while_the_notes_cannot_be_read(self):
         def alter_notes(change):
@@ -124,24 +121,23 @@ class Routes(ChangeTest):
                 database.execute(f"ALTER TABLE idempotent_note RENAME COLUMN {change}")
         self.gateway.stop()
         alter_notes("topic TO subject")
-        for defaults in ("0.2", "0.4"):
-            self.configure(store="sqlite", top={"defaults": defaults}, routes={"pay": bound("/orders")})
-            self.assertIn("notes about earlier configurations cannot be read",
-                          self.nebis("gateway", "--config", "nebis.yaml", code=5))
+        self.configure(store="sqlite", routes={"pay": bound("/orders")})
+        self.assertIn("notes about earlier configurations cannot be read",
+                      self.nebis("gateway", "--config", "nebis.yaml", code=5))
         alter_notes("subject TO topic")
         self.start(store="sqlite", routes={"pay": bound("/orders")})
         self.assert_old_records_answer()
 
     def test_an_unnamed_gateway_with_another_address_is_not_assumed_to_be_the_same(self):
         self.gateway.stop()
-        settings = {"store": "sqlite", "top": NEW, "listen": f"127.0.0.1:{self.gateway.port}"}
+        settings = {"store": "sqlite", "listen": f"127.0.0.1:{self.gateway.port}"}
         self.assertIn("previous-names: [default]", self.refused_start(routes={"pay": bound("/orders")}, **settings))
         self.start(routes={"pay": bound("/orders", previous_names=["default"])}, **settings)
         self.assert_old_records_answer()
 
     def test_another_service_with_its_own_route_runs_its_own_requests(self):
         other = self.serve()
-        self.start(store="sqlite", top=NEW, upstream=other.url, routes={"mail": bound("/orders")})
+        self.start(store="sqlite", upstream=other.url, routes={"mail": bound("/orders")})
         self.assert_fresh(self.post("paid"))
         self.assertEqual(other.runs, 1)
 
@@ -153,31 +149,31 @@ class Routes(ChangeTest):
 
     def test_another_table_is_refused_until_it_is_accepted(self):
         self.gateway.stop()
-        output = self.refused_start(store="sqlite", top={**NEW, "table_name": "moved"})
+        output = self.refused_start(store="sqlite", top={"table_name": "moved"})
         digest = output.split("accept-key-rule: ")[1][:16]
-        self.start(store="sqlite", top={**NEW, "table_name": "moved", "accept_key_rule": digest})
+        self.start(store="sqlite", top={"table_name": "moved", "accept_key_rule": digest})
         self.assert_fresh(self.post("paid"))
 
     def test_another_data_source_is_refused(self):
         self.gateway.stop()
         sources = {name: {"driver": "sqlite", "path": path, "create_schema": True}
                    for name, path in [("primary", "records.db"), ("second", "second.db")]}
-        self.refused_start(top={**NEW, "datasources": sources, "datasource_name": "second"})
+        self.refused_start(top={"datasources": sources, "datasource_name": "second"})
 
 
 class Unused(ChangeTest):
     def test_a_change_that_hides_no_record_needs_no_acceptance(self):
-        self.start(store="sqlite", top=NEW)
-        self.configure(store="sqlite", top=NEW, routes={"pay": route("/orders")})
+        self.start(store="sqlite")
+        self.configure(store="sqlite", routes={"pay": route("/orders")})
         self.assertTrue(self.gateway.reload())
-        self.restart(store="sqlite", top={**NEW, "service": "shop", "table_name": "moved"})
+        self.restart(store="sqlite", top={"service": "shop", "table_name": "moved"})
         self.assertNotIn(HIDDEN, self.gateway.log())
 
     def test_an_unused_data_source_is_not_created_and_does_not_stop_the_start(self):
         sources = {"primary": {"driver": "sqlite", "path": "records.db", "create_schema": True},
                    "file": {"driver": "sqlite", "path": "unused.db", "create_schema": True},
                    "down": {"url": f"postgres://app@127.0.0.1:{free_port()}/postgres"}}
-        self.start(top={**NEW, "datasources": sources})
+        self.start(top={"datasources": sources})
         self.assertFalse((self.folder / "unused.db").exists())
         eventually(lambda: "could not check whether down/" in self.gateway.log(), "the warning")
         self.assertNotIn("could not check whether file/", self.gateway.log())
@@ -193,7 +189,7 @@ class Purge(ChangeTest):
                           "--yes", *flags, code=code)
 
     def test_a_record_that_was_settled_after_the_listing_stays(self):
-        self.start(store="sqlite", top=OLDEST | {"local_cache_millis": 0})
+        self.start(store="sqlite", top={"local_cache_millis": 0})
         self.lose("k1")
         record = self.listed()
         self.nebis("records", "settle", record["id"], "--happened", "--status", "201", "--reason", "paid", "--yes")
@@ -205,7 +201,7 @@ class Purge(ChangeTest):
         self.assert_fresh(self.post("k1"))
 
     def test_a_record_that_finished_after_the_listing_stays(self):
-        self.start(store="sqlite", top=NEW)
+        self.start(store="sqlite")
         release = self.hold()
         connection = self.begin("k1")
         record = self.listed()
@@ -214,12 +210,13 @@ class Purge(ChangeTest):
         self.purge(record, code=4)
         self.assert_replay(self.settled("k1"), first)
 
-    def test_an_unchanged_record_is_purged_by_its_version(self):
-        self.start(store="sqlite", top=OLDEST | {"local_cache_millis": 0})
+    def test_only_a_finished_record_needs_its_status_besides_its_version(self):
+        self.start(store="sqlite", top={"local_cache_millis": 0})
         self.lose("k1")
         self.purge(self.listed(), code=0)
         self.assert_fresh(self.settled("k1"))
-        self.purge(self.listed(), code=0)
+        self.assertIn("--status success", self.purge(self.listed(), code=4))
+        self.purge(self.listed(), "--status", "success", code=0)
         self.assert_fresh(self.settled("k1"))
 
 
@@ -243,7 +240,7 @@ class OnServers(ChangeTest):
             "redis": cls.redis}
 
     def top(self, store, **settings):
-        return {**NEW, "datasources": {"primary": self.sources[store]}, "local_cache_millis": 0, **settings}
+        return {"datasources": {"primary": self.sources[store]}, "local_cache_millis": 0, **settings}
 
     def start_with_own_file(self, **settings):
         """A gateway reloads its file when it changes, so two with different settings cannot share one."""

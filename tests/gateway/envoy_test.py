@@ -54,7 +54,7 @@ class Envoy(GatewayTest):
 
     def test_retry_after_a_reset_gets_the_first_response(self) -> None:
         envoy = install_envoy()
-        self.start(top={"defaults": "0.4"}, routes={"orders": route(caller="credential-bound")},
+        self.start(routes={"orders": route(caller="credential-bound")},
                    trusted_proxies="127.0.0.1")
         network, port = self.serve(self.lose_first_response), free_port()
         (self.folder / "envoy.json").write_text(json.dumps(bootstrap(port, network.port)))

@@ -26,7 +26,7 @@ class Tokens(GatewayTest):
     def start_jwt(self, **settings: object) -> None:
         keys = {"timeout_millis": "30s"} if "jwks_url" in settings else {"key_file": str(self.one.public)}
         self.start(callers={"jwt": {"issuer": ISSUER, "audience": "shop", **keys, **settings}},
-                   routes={"orders": route(caller="jwt")}, top={"defaults": "0.4"}, store="sqlite")
+                   routes={"orders": route(caller="jwt")}, store="sqlite")
 
     def token(self, signer: Signer | None = None, **claims: object) -> str:
         claims = {"iss": ISSUER, "aud": "shop", "sub": "ada", "exp": int(time.time()) + 3600, **claims}
@@ -106,7 +106,7 @@ class ForwardAuth(GatewayTest):
     def start_auth(self, *reply: object) -> None:
         auth = self.serve(lambda connection, _: connection.reply(*reply))
         self.start(callers={"forward-auth": {"url": auth.url, "copy_headers": "X-Groups", "timeout_millis": "30s"}},
-                   routes={"orders": route(caller="forward-auth")}, top={"defaults": "0.4"})
+                   routes={"orders": route(caller="forward-auth")})
 
     def test_refusal_is_passed_on(self) -> None:
         for status, name in ((302, "Location"), (401, "WWW-Authenticate"), (403, "Set-Cookie")):

@@ -92,7 +92,7 @@ class Init(GatewayTest):
             self.assertEqual((self.folder / file).stat().st_mode & 0o777, 0o600)
             self.assertIn("--print", self.init(kind, code=4))
             shown = self.run_program(NEBIS, "config", "show", "--config", file).stdout
-            self.assertRegex(shown, 'defaults: "?0.7')
+            self.assertNotIn("defaults:", (self.folder / file).read_text())
             self.assertIn("127.0.0.1:9", shown)
 
     def test_a_wrong_url_writes_nothing(self):

@@ -11,7 +11,7 @@ from wire import Connection, Message, Service, request
 
 class Instances(GatewayTest):
     def start_with(self, *urls: str, **settings: Any) -> None:
-        self.start(top={"defaults": "0.4"}, upstreams={"default": {"urls": urls, **settings}})
+        self.start(upstreams={"default": {"urls": urls, **settings}})
 
     def wait_for(self, service: Service, state: str) -> None:
         line = f"default 127.0.0.1:{service.port} {state}\n".encode()
@@ -119,7 +119,7 @@ class Instances(GatewayTest):
         eventually(lambda: self.gateway.admin("/healthz").status == 200, "readiness")
 
     def test_only_safe_requests_are_resent(self) -> None:
-        self.start(top={"defaults": "0.4"}, routes={"pay": route("/pay", methods="GET", key_required=False)})
+        self.start(routes={"pay": route("/pay", methods="GET", key_required=False)})
         self.service.handler = lambda connection, message: (
             connection.reply(200) if message.number == 2 else connection.reset())
         self.assertEqual(self.get().status, 200)

@@ -3,7 +3,7 @@
 import select
 import signal
 
-from support import OLDEST, GatewayTest, eventually, main, order, route
+from support import GatewayTest, eventually, main, order, route
 from wire import Closed, chunk, request
 
 TEXT = {"Content-Type": "text/plain"}
@@ -54,7 +54,7 @@ class Sizes(GatewayTest):
         self.assert_runs(2)
 
     def test_buffered_bodies(self):
-        self.start(top=OLDEST, max_buffered_bytes=100_000)
+        self.start(max_buffered_bytes=400_000)  # a body counts four times
         body = b"x" * 60_000
         gate = self.hold()
         first = self.begin("k1", body, TEXT)

@@ -8,7 +8,6 @@ from unittest import mock
 from support import NEBIS, GatewayTest, eventually, main, order, route
 
 MIB = 1 << 20
-NEW = {"defaults": "0.4"}
 TEXT = {"Content-Type": "text/plain"}
 
 
@@ -45,7 +44,7 @@ class Memory(GatewayTest):
                 self.assert_replay(self.post(None, b" " + body), first)
 
     def test_limit_bounds_the_real_use(self) -> None:
-        self.start(top=NEW, max_buffered_bytes="128MiB")
+        self.start(max_buffered_bytes="128MiB")
         before = self.gateway.memory_kib("VmRSS")
         self.upload_twelve()
         self.assertGreater(self.service.runs, 1)

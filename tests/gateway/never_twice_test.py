@@ -5,7 +5,7 @@ import socket
 import sqlite3
 import time
 
-from support import OLDEST, GatewayTest, eventually, main, order, route
+from support import GatewayTest, eventually, main, order, route
 from wire import Closed, Service, request
 
 
@@ -38,8 +38,9 @@ class Failures(GatewayTest):
         self.assertEqual((self.service.runs, self.failures("broken")), (1, 1))
 
     def test_close_of_a_reused_connection_is_not_retried(self):
-        self.start(top=OLDEST, upstreams={"default": {"urls": self.service.url, "idle_millis": "1m"}})
-        for number, data in enumerate([order(), request("POST", "/", {"Idempotency-Key": "k2"}), request("GET", "/")]):
+        self.start(upstreams={"default": {"urls": self.service.url, "idle_millis": "1m"}})
+        for number, data in enumerate([order(), request("POST", "/", {"Idempotency-Key": "k2"}),
+                                       request("DELETE", "/")]):
             self.service.handler = Service.create
             connection = self.connect()
             self.assert_fresh(connection.send(request("GET", "/")).response())
@@ -79,7 +80,7 @@ class Failures(GatewayTest):
         self.assert_unknown()
 
     def test_timeout(self):
-        self.start(top=OLDEST, routes={"orders": route(timeout_millis=300)})
+        self.start(routes={"orders": route(timeout_millis=300, late_response_millis=0)})
         gate = self.hold()
         self.assert_problem(self.begin().response(), 504, "upstream-timeout")
         gate.set()

@@ -7,12 +7,11 @@ from pki import Certificate
 from support import HERE, NEBIS, GatewayTest, eventually, main, route
 from wire import PATIENCE
 
-NEW = {"defaults": "0.4"}
 
 
 class LateResponses(GatewayTest):
     def test_late_response_is_recorded(self) -> None:
-        self.start(top=NEW, routes={"orders": route(timeout_millis=200)})
+        self.start(routes={"orders": route(timeout_millis=200)})
         gate, client = self.hold(), self.begin()
         self.assert_problem(client.response(), 504, "upstream-timeout")
         self.assertEqual(client.rest(), b"")
@@ -39,8 +38,7 @@ class Tls(GatewayTest):
 
     def start_with(self, **settings: str) -> None:
         self.service = self.serve(tls=self.context)
-        self.start(top=NEW,
-                   upstreams={"default": {"urls": self.service.url, "ca_file": self.authority.file, **settings}})
+        self.start(upstreams={"default": {"urls": self.service.url, "ca_file": self.authority.file, **settings}})
 
     def test_refused_client_certificate_releases_the_key(self) -> None:
         self.context.verify_mode = ssl.CERT_REQUIRED
@@ -72,7 +70,7 @@ class Tls(GatewayTest):
             (etc / "next").rename(etc / "data")
 
         def install(upstream: str) -> None:
-            self.configure(top=NEW, upstream=upstream, tls={"cert_file": "data/tls.pem", "key_file": "data/tls.key"})
+            self.configure(upstream=upstream, tls={"cert_file": "data/tls.pem", "key_file": "data/tls.key"})
             (self.folder / "nebis.yaml").rename(etc / "nebis.yaml")
 
         def is_renewed() -> bool:
@@ -104,7 +102,7 @@ class StoreDown(GatewayTest):
         self.assertRegex(self.servers.stdout.readline(), "^ok")
 
     def test_serves_until_the_store_is_back(self) -> None:
-        top = NEW | {"datasources": self.sources}
+        top = {"datasources": self.sources}
         routes = {"orders": route(), "likes": route("/likes", "api-key", on_store_failure="allow"),
                   "other": route("/other", on_store_failure="allow", datasource_name="other")}
         self.start(top=top, routes=routes)
@@ -137,7 +135,7 @@ class StoreDown(GatewayTest):
     def test_starts_without_another_data_source(self) -> None:
         self.postgres("stop")
         sources = {"primary": self.sources["other"], "other": self.sources["primary"]}
-        self.start(top=NEW | {"datasources": sources, "limits": {"start_timeout_millis": 2000}},
+        self.start(top={"datasources": sources, "limits": {"start_timeout_millis": 2000}},
                    routes={"orders": route(datasource_name="other"),
                            "likes": route("/likes", on_store_failure="allow")})
         self.assert_fresh(self.get())

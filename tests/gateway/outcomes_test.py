@@ -2,9 +2,8 @@
 """How a service says what happened, and what its replays keep."""
 import gzip
 
-from support import OLDEST, GatewayTest, main, route
+from support import GatewayTest, main, route
 
-NEW = {"defaults": "0.4"}
 SEAL = {"seal": {"keys": {"k1": {"secret": "0123456789abcdefghijklmnopqrstuvwxyz"}}}}
 ADA, BOB = {"Cookie": "sid=ada"}, {"Cookie": "sid=bob"}
 
@@ -37,11 +36,12 @@ class Outcomes(GatewayTest):
         self.assertEqual(self.retry_after(503, relayed | {"Idempotency-Outcome": "final"}), "replayed")
 
     def test_refusal_with_retry_after(self) -> None:
-        for top, refusal in ((OLDEST, "replayed"), (NEW, "ran")):
-            self.start(top=top)
-            for status, result in {409: refusal, 423: refusal, 202: "replayed", 500: "replayed"}.items():
-                self.assertEqual(self.retry_after(status, {"Retry-After": 1}), result, status)
-            self.assertEqual(self.retry_after(409, {}), "replayed")
+        self.start()
+        for status, result in {409: "ran", 423: "ran", 202: "replayed", 500: "replayed"}.items():
+            self.assertEqual(self.retry_after(status, {"Retry-After": 1}), result, status)
+        self.assertEqual(self.retry_after(409, {}), "replayed")
+        self.start(routes={"orders": route(keep_statuses="409")})
+        self.assertEqual(self.retry_after(409, {"Retry-After": 1}), "replayed")
 
     def test_new_session_learns_the_status_of_a_refusal(self) -> None:
         self.start(top=SEAL, store="sqlite")
@@ -78,7 +78,7 @@ class Outcomes(GatewayTest):
 
 class Replays(GatewayTest):
     def test_all_but_the_unsafe_headers(self) -> None:
-        self.start(top=NEW, store="sqlite")
+        self.start(store="sqlite")
         kept = [(name, "1") for name in ("HX-Redirect", "Operation-Location", "X-Order-Id", "Mcp-Session-Id",
                                          "grpc-status", "Cache-Control", "X-Next-Page-Token", "X-Order-Id")]
         once = [(name, "secret-1") for name in ("Set-Cookie", "Authorization", "X-Auth-Token", "X-Refresh-Token",
@@ -96,7 +96,7 @@ class Replays(GatewayTest):
         self.assert_runs(1)
 
     def test_route_replays_cookies(self) -> None:
-        self.start(routes={"login": route(caller="credential-bound", replay_cookies=True)}, top=NEW | SEAL,
+        self.start(routes={"login": route(caller="credential-bound", replay_cookies=True)}, top=SEAL,
                    store="sqlite")
         self.answer(302, b"", [("Set-Cookie", "sid=secret-1"), ("Set-Cookie", "csrf=2")])
         for _ in range(2):
@@ -109,7 +109,7 @@ class Replays(GatewayTest):
             self.assertNotIn(b"secret-", file.read_bytes())
 
     def test_response_is_stored_compressed(self) -> None:
-        self.start(top=NEW)
+        self.start()
         body, accepts = b"tea " * 300_000, {"Accept-Encoding": "br, gzip;q=0.5"}
         self.answer(201, gzip.compress(body), {"Content-Encoding": "gzip"})
         first = self.post(headers=accepts)

@@ -62,15 +62,13 @@ class OwnLogins(GatewayTest):
         self.assertIn("put it last", self.check_output(routes={"orders": route(caller=["public", "api-key"])}))
 
     def test_a_misnamed_credential_does_not_make_two_users_one(self):
-        for defaults in "0.3", "0.4":
-            for name in {"cookie": "_forum_session"}, {"header": "X-Forum"}:
-                self.start(callers={"users": {"type": "credential-bound", **name}}, top={"defaults": defaults},
-                           routes={"orders": route(caller="users")})
-                first = self.assert_fresh(self.post(headers={"Cookie": "Forum=ada"}))
-                for other in {"Cookie": "Forum=bob"}, {}:
-                    self.assert_problem(self.post(headers=other), 409, "other-credential")
-                self.assert_replay(self.post(headers={"Cookie": "Forum=ada; _ga=2"}), first)
-                self.gateway.stop()
+        for name in {"cookie": "_forum_session"}, {"header": "X-Forum"}:
+            self.start(callers={"users": {"type": "credential-bound", **name}}, routes={"orders": route(caller="users")})
+            first = self.assert_fresh(self.post(headers={"Cookie": "Forum=ada"}))
+            for other in {"Cookie": "Forum=bob"}, {}:
+                self.assert_problem(self.post(headers=other), 409, "other-credential")
+            self.assert_replay(self.post(headers={"Cookie": "Forum=ada; _ga=2"}), first)
+            self.gateway.stop()
 
     def test_keys_from_the_content_without_users_get_a_warning(self):
         self.assertIn("a second user who sends the same content is refused", self.check_output(

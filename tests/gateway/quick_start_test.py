@@ -9,8 +9,8 @@ ADA, BOB = {"Authorization": "Bearer ada-secret"}, {"Authorization": "Bearer bob
 
 
 class QuickStart(GatewayTest):
-    def quick(self, *more, defaults="0.4"):
-        return self.launch("--defaults", defaults, "--listen", "127.0.0.1:0", "--upstream", self.service.url, *more)
+    def quick(self, *more):
+        return self.launch("--listen", "127.0.0.1:0", "--upstream", self.service.url, *more)
 
     def test_protects_post_and_patch_with_a_key(self):
         self.quick("--data", "shop.db")
@@ -54,40 +54,58 @@ class QuickStart(GatewayTest):
         self.assertEqual({response.body for response in responses if not response.problem}, {b'{"run": 1}'})
         self.assert_runs(1)
 
-    def notices(self):
-        """Stops the gateway, so that its log is complete."""
-        self.gateway.stop()
-        return [line for line in self.gateway.log().splitlines() if "`defaults` is not set" in line]
+    def test_defaults_0_7_are_accepted(self):
+        listen = ("--listen", "127.0.0.1:0", "--upstream", self.service.url)
+        starts = {"flag": lambda: self.quick("--defaults", "0.7"),
+                  "variable": lambda: self.launch(*listen, environment={"NEBIS__IDEMPOTENT__DEFAULTS": "0.7"}),
+                  "file": lambda: self.start(top={"defaults": 0.7}),
+                  "route": lambda: self.start(routes={"orders": route(defaults="0.7")})}
+        for key, start in starts.items():
+            with self.subTest(key):
+                start()
+                first = self.assert_fresh(self.post(key))
+                self.assert_replay(self.post(key), first)
+                self.gateway.stop()
+                self.assertNotIn("defaults", self.gateway.log())
 
-    def test_one_notice_names_the_routes_without_defaults(self):
-        self.start(top={"defaults": None},
-                   routes={"orders": {"paths": ["/orders"], "caller": "public"},
-                           "refunds": {"paths": ["/refunds"], "caller": "public", "defaults": 0.3}})
-        self.assertTrue(self.gateway.reload())
-        self.assert_fresh(self.post())
-        health = self.gateway.admin("/healthz")
-        self.assertEqual(health.body, b"ok\n")
-        self.assertIn("--defaults 0.7", health.get("Nebis-Warning"))
-        [notice] = self.notices()
-        self.assertIn("'orders'", notice)
-        self.assertNotIn("refunds", notice)
+    def assert_refused(self, place, *command):
+        result = self.run_program(*command)
+        self.assertEqual(result.returncode, 5, result.stderr)
+        for text in "defaults", place, "docs/operate/upgrade.md":
+            self.assertIn(text, result.stderr)
 
-    def test_defaults_from_a_flag_or_a_variable(self):
-        for version in ("0.2", "0.3", "0.4", "0.5", "0.6", "0.7"):
-            self.quick(defaults=version)
-            self.assertEqual(self.notices(), [])
-        self.launch("--demo", "--listen", "127.0.0.1:0", environment={"NEBIS__IDEMPOTENT__DEFAULTS": "0.3"})
-        self.assertEqual(self.notices(), [])
+    def test_lower_defaults_stop_the_start(self):
+        demo = (NEBIS, "gateway", "--demo", "--listen", "127.0.0.1:0")
+        for version in "0.2", "0.3", "0.4", "0.5", "0.6":
+            self.assert_refused("--defaults", *demo, "--defaults", version)
+        self.assert_refused("NEBIS__IDEMPOTENT__DEFAULTS", "env", "NEBIS__IDEMPOTENT__DEFAULTS=0.6", *demo)
+        for place, settings in (("nebis.yaml", {"top": {"defaults": 0.6}}),
+                                ("routes.orders.defaults", {"routes": {"orders": route(defaults="0.6")}})):
+            self.configure(**settings)
+            self.assert_refused(place, NEBIS, "gateway", "--config", "nebis.yaml")
+
+    def test_a_reload_with_lower_defaults_is_refused(self):
+        self.start(routes={"orders": route()})
+        first = self.assert_fresh(self.post())
+        self.configure(routes={"orders": route(defaults="0.6")})
+        self.assertFalse(self.gateway.reload())
+        self.assert_logged("docs/operate/upgrade.md")
+        self.assert_replay(self.post(), first)
+
+    def test_unknown_defaults_stop_the_start(self):
         refused = self.run_program(NEBIS, "gateway", "--demo", "--test", "--defaults", "0.8")
         self.assertEqual(refused.returncode, 5)
-        self.assertIn("'0.8' is not a version of the defaults", refused.stderr)
+        self.assertRegex(refused.stderr, r"defaults.*0\.8")
 
-    def test_of_the_other_commands_only_doctor_warns_of_unset_defaults(self):
-        self.start(store="sqlite", top={"defaults": None})
+    def test_nothing_asks_for_defaults(self):
+        self.start(store="sqlite")
+        self.assertIsNone(self.gateway.admin("/healthz").get("Nebis-Warning"))
         for command in (["records", "list"], ["doctor"], ["selftest"], ["gateway", "--test"]):
             result = self.run_program(NEBIS, *command, "--config", "nebis.yaml")
             self.assertEqual(result.returncode, 0, result.stderr)
-            self.assertEqual("`defaults`" in result.stdout + result.stderr, command == ["doctor"], command)
+            self.assertNotIn("defaults", result.stdout + result.stderr, command)
+        self.gateway.stop()
+        self.assertNotIn("defaults", self.gateway.log())
 
     def test_demo(self):
         self.launch("--demo", "--listen", "127.0.0.1:0")

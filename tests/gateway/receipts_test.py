@@ -15,8 +15,8 @@ class ReceiptTest(GatewayTest):
         self.shop = self.service.handler = Shop()
 
     def start_shop(self, top: dict | None = None, gateway: dict | None = None, **settings: object) -> None:
-        self.start(top={"defaults": "0.6"} | (top or {}), store="sqlite",
-                   routes={"orders": route("/orders/**", **RECEIPTS | settings)}, **(gateway or {}))
+        self.start(top=top, store="sqlite", routes={"orders": route("/orders/**", **RECEIPTS | settings)},
+                   **(gateway or {}))
 
     def records(self) -> dict[str, dict]:
         return {one["key"]: one for one in self.gateway.admin("/api/v1/records", "127.0.0.1").json()["records"]}
@@ -176,25 +176,21 @@ class Writes(ReceiptTest):
         self.assertEqual([self.post(one).status for one in keys], [expected] * len(keys), (status, headers))
 
     def test_no_status_frees_the_key_after_a_write(self) -> None:
-        self.start_shop({"defaults": "0.7"}, release_statuses=402)
+        self.start_shop(release_statuses=402)
         for status, headers in (429, {}), (402, {}), (409, {"Retry-After": "1"}), (307, {"Location": "/orders/"}):
             self.assert_retry(status, status, headers)
 
     def test_status_frees_the_key_on_evidence(self) -> None:
-        self.start_shop({"defaults": "0.7"})
+        self.start_shop()
         self.assert_retry(201, 429, {"Nebis-Receipt-Writes": "none"})
         self.assert_retry(201, 429, {"Idempotency-Outcome": "not-executed"})
         self.assert_retry(201, 429, {}, "rolled-back")
         self.assert_retry(429, 429, {"Nebis-Receipt-Writes": "some"})
-
-    def test_older_defaults_follow_only_the_middlewares_statement(self) -> None:
-        self.start_shop()
-        self.assert_retry(201, 429, {})
         self.assert_retry(429, 429, {"Idempotency-Outcome": "final"})
 
     def test_middleware_that_does_not_report_writes_is_named(self) -> None:
         self.shop.reports_writes = False
-        self.start_shop({"defaults": "0.7"})
+        self.start_shop()
         self.assert_fresh(self.post())
         eventually(lambda: "does not say whether a handler has written" in self.gateway.log(), "the log")
 
@@ -232,7 +228,7 @@ class Doubts(ReceiptTest):
         self.shop.mishap(None)
         self.assert_retryable(self.post(), "not-executed")
         with_receipts = self.gateway
-        self.start(top={"defaults": "0.6"}, store="sqlite", routes={"orders": route("/orders/**")})
+        self.start(store="sqlite", routes={"orders": route("/orders/**")})
         self.answer(502)
         self.assert_fresh(self.post(), 502)
         self.service.handler = self.shop

@@ -3,7 +3,7 @@
 import gzip
 import os
 
-from support import OLDEST, GatewayTest, main, order
+from support import GatewayTest, main, order, route
 from wire import Closed, chunk
 
 EVENT = b"data: first\n\n"
@@ -11,10 +11,11 @@ EVENT = b"data: first\n\n"
 
 class Fidelity(GatewayTest):
     def test_headers(self):
-        self.start(store="sqlite", top=OLDEST | {"http": {"replay_headers": ["X-Signature"]}})
+        self.start(store="sqlite", top={"http": {"replay_headers": ["X-Signature"]}})
         kept = [("Content-Type", "text/plain; charset=latin1"), ("Location", "/orders/1"), ("ETag", '"v1"'),
-                ("Link", "</a>; rel=a"), ("Link", "</b>; rel=b"), ("Vary", "Accept"), ("X-Signature", "s")]
-        once = [("Set-Cookie", "session=secret-1"), ("Set-Cookie", "csrf=secret-2"), ("X-Other", "o"),
+                ("Link", "</a>; rel=a"), ("Link", "</b>; rel=b"), ("Vary", "Accept"), ("X-Signature", "s"),
+                ("X-Other", "o")]
+        once = [("Set-Cookie", "session=secret-1"), ("Set-Cookie", "csrf=secret-2"),
                 ("WWW-Authenticate", "Basic secret-3"), ("Authorization", "secret-4"), ("RateLimit", "r=1")]
         self.answer(201, bytes(range(256)), kept + once)
         connection = self.connect()
@@ -32,14 +33,14 @@ class Fidelity(GatewayTest):
         self.answer(201, b"", {"Idempotency-Replayed": "true"})
         self.assert_fresh(self.post())
 
-    def test_protected_responses_are_requested_uncompressed(self):
-        self.start(top=OLDEST)
+    def test_route_requests_its_responses_uncompressed(self):
+        self.start(routes={"orders": route(accept_encoding="identity")})
         self.post(headers={"Accept-Encoding": "gzip"})
         self.get("/", {"Accept-Encoding": "gzip"})
         self.assertEqual([message.get("Accept-Encoding") for message in self.service.requests], ["identity", "gzip"])
 
     def test_response_that_is_compressed_anyway_keeps_its_encoding(self):
-        self.start(top=OLDEST)
+        self.start()
         self.answer(201, gzip.compress(b"tea"), {"Content-Encoding": "gzip"})
         self.post()
         again = self.post()

@@ -1,8 +1,7 @@
 #!/usr/bin/env python3
 """A configuration that protects less than it seems to is refused or warned about."""
-from support import NEBIS, OLDEST, GatewayTest, eventually, main, route
+from support import NEBIS, GatewayTest, eventually, main, route
 
-NEW = {"defaults": "0.4"}
 UPLOADS = {"uploads": {"paths": "/upload", "protect": False}}
 
 
@@ -14,19 +13,18 @@ class RouteChecks(GatewayTest):
         self.assertIn(text, result.stderr)
 
     def test_exemption_keeps_the_default_route(self) -> None:
-        self.start(routes=UPLOADS, top=NEW)
+        self.start(routes=UPLOADS)
         first = self.assert_fresh(self.post())
         self.assert_replay(self.post(), first)
         self.assert_fresh(self.post(target="/upload"))
 
     def test_unprotected_requests_are_logged(self) -> None:
-        self.start(routes=UPLOADS, top=OLDEST)
+        self.start(routes={"pay": route("/pay")})
         self.post()
-        eventually(lambda: "with an idempotency key matched no route" in self.gateway.log(), "the warning")
-        self.assert_logged("no route is protected")
+        self.assert_logged("with an idempotency key matched no route")
 
     def test_an_unprotected_put_with_a_key_is_logged(self) -> None:
-        self.start(routes=UPLOADS, top=NEW)
+        self.start(routes=UPLOADS)
         self.post(method="PUT")
         eventually(lambda: "with an idempotency key matched no route" in self.gateway.log(), "the warning")
 
@@ -41,14 +39,12 @@ class RouteChecks(GatewayTest):
 
     def test_patterns_of_other_routers(self) -> None:
         for path in ("/orders/[0-9]+/pay", "/orders/[id]", "/(a|b)", "/orders$", "/a/.+", "/a/:id.json", "/a/{rest+}"):
-            self.assert_check(0, "another router", routes={"pay": route([path])}, top=OLDEST)
-            self.assert_check(5, "another router", routes={"pay": route([path])}, top=NEW)
-        self.assert_check(0, "", routes={"pay": route(["/$batch", "/Orders(1)", "/c++", "/a:b", "/%5B"])}, top=NEW)
+            self.assert_check(5, "another router", routes={"pay": route([path])})
+        self.assert_check(0, "", routes={"pay": route(["/$batch", "/Orders(1)", "/c++", "/a:b", "/%5B"])})
 
     def test_warnings(self) -> None:
         self.assert_check(0, "sees no exceptions", routes={"pay": route(final_exceptions=["std::range_error"])})
-        self.assert_check(0, "no route is protected", routes={"all": {"protect": False}}, top=NEW)
-        self.assert_check(0, "not bound to hosts", top={"request_hash_scheme": 3})
+        self.assert_check(0, "no route is protected", routes={"all": {"protect": False}})
         self.assert_check(0, "no route uses this caller", callers={"users": {"type": "api-key"}})
         self.assert_check(0, "looks like a webhook", routes={"events": route(key_from_header="webhook-id")})
         self.assert_check(0, "to every caller", routes={"pay": route(caller="trusted-header", scope="public")},

@@ -23,9 +23,6 @@ HERE = Path(__file__).resolve().parent
 # Clients must not send loopback requests to the user's proxy.
 ENVIRONMENT = {name: value for name, value in os.environ.items()
                if not name.startswith("NEBIS__") and not name.lower().endswith("_proxy")}
-# The defaults of a test that chooses none. `make test-long` repeats some files with the oldest.
-DEFAULTS = os.environ.get("NEBIS_TEST_DEFAULTS", "0.4")
-OLDEST = {"defaults": "0.2"}
 ORDER = b'{"item":"tea"}'
 
 
@@ -173,10 +170,7 @@ class GatewayTest(unittest.TestCase):
         gateway = {"listen": "127.0.0.1:0", "admin": "127.0.0.1:0", **gateway}
         if "upstreams" not in gateway:
             gateway.setdefault("upstream", self.service.url)
-        settings = {"defaults": DEFAULTS, "datasources": {"primary": {**source, "create_schema": True}},
-                    "gateway": gateway, **(top or {})}
-        if settings["defaults"] is None:
-            del settings["defaults"]
+        settings = {"datasources": {"primary": {**source, "create_schema": True}}, "gateway": gateway, **(top or {})}
         text = json.dumps({"nebis": {"idempotent": with_patience(settings)}}, indent=2)
         (self.folder / "nebis.yaml").write_text(text)
 

@@ -3,7 +3,6 @@
 from support import GatewayTest, eventually, main, order, route
 from wire import PATIENCE, chunk, head, request
 
-NEW = {"defaults": "0.4"}
 
 
 class Requests(GatewayTest):
@@ -40,7 +39,7 @@ class Requests(GatewayTest):
                          [("192.0.2.1", f"127.0.0.1:{self.service.port}", None), ("192.0.2.1", None, "key-missing")])
 
     def test_via_and_max_forwards(self) -> None:
-        self.start(top=NEW)
+        self.start()
         for method, expected in (("OPTIONS", "1"), ("TRACE", "1"), ("GET", "2")):
             self.gateway.exchange(request(method, "/", {"Via": "1.1 edge", "Max-Forwards": 2}))
             self.assertEqual([self.service.last.get(name) for name in ("Via", "Max-Forwards")],
@@ -52,14 +51,14 @@ class Requests(GatewayTest):
 
 class Streams(GatewayTest):
     def test_long_poll_ends_with_its_client(self) -> None:
-        self.start(top=NEW)
+        self.start()
         ended = self.gate()
         self.service.handler = lambda connection, _: (connection.rest(), ended.set())
         self.begin(None).close()
         eventually(ended.is_set, "the gateway to close the service's connection")
 
     def test_silent_streams_outlive_the_timeout(self) -> None:
-        self.start(top=NEW, upstreams={"default": {"urls": self.service.url, "timeout_millis": "2s"}})
+        self.start(upstreams={"default": {"urls": self.service.url, "timeout_millis": "2s"}})
         gate = self.gate()
         self.service.handler = lambda connection, message: (
             connection.start_stream(message.get("Accept")), gate.wait(), connection.send(chunk(b"{}\n") + chunk(b"")))
@@ -73,7 +72,7 @@ class Streams(GatewayTest):
             self.assertEqual(stream.body(message).body, b"{}\n")
 
     def test_stop_ends_subscriptions_but_not_streamed_results(self) -> None:
-        self.start(top=NEW, drain_timeout_millis="10m")
+        self.start(drain_timeout_millis="10m")
         gate, upgrade = self.gate(), {"Connection": "Upgrade", "Upgrade": "websocket"}
         self.service.handler = lambda connection, message: (
             connection.send(head("HTTP/1.1 101 OK", upgrade)) if message.get("Upgrade") else connection.start_stream(),

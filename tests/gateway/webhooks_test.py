@@ -21,8 +21,8 @@ class Webhooks(WebhookTest):
         self.start_providers(store="sqlite", top={"record_expire_hours": 1})
         for name in PROVIDERS:
             with self.subTest(name):
-                for age, status in enumerate((500, 503, 404, 302, 200)):
-                    self.answer(status, b"success")
+                for age, (status, headers) in enumerate(((503, {"Retry-After": "1"}), (404, {}), (200, {}))):
+                    self.answer(status, b"success", headers)
                     last = self.assert_fresh(self.deliver(name, self.signed(name, "e1", age)), status)
                 self.assert_replay(self.deliver(name, self.signed(name, "e1", 60)), last)
                 self.assert_fresh(self.deliver(name, self.signed(name, "e2")), 200)
@@ -30,7 +30,7 @@ class Webhooks(WebhookTest):
         self.assertEqual(self.records(), dict.fromkeys(PROVIDERS, 8) | {"stripe": 31})
 
     def test_failure_that_may_follow_an_effect_is_held(self) -> None:
-        self.start_providers(top={"defaults": "0.5"})
+        self.start_providers()
         for status in (302, 303, 500, 503, 524):
             self.answer(status)
             delivery = self.signed("stripe", f"e{status}")
