@@ -1,9 +1,19 @@
 #!/usr/bin/env python3
 """Whatever tells users, tenants or accounts apart keeps their responses apart."""
-from support import GatewayTest, eventually, main, route
+import contextlib
+import sqlite3
+import time
+
+from support import NEBIS, GatewayTest, eventually, main, route
 
 WEB = {"X-Api-Key": "web"}
 NO_CREDENTIAL = "no credential that the gateway recognizes"
+# As release 0.8.0 stored them for the headers X-Api-Key: web and X-Token: ada. The hashes are listed by scheme.
+RECORDED_KEY_RULE = b"918aa710e7efec6d90bd04d5fd644b59ff5779386455d1b4309ac1b48f37a4a7/3"
+RECORDED_HASHES = {3: "03466f24845f3cf6d98b9120fdd01a29c1df0f49d9aee51ab21c66cbbfbdbe341a",
+                   4: "04466f24845f3cf6d98b9120fdd01a29c13ad9ec91d7a76d4d9a6846080f3563e0"}
+RECORDED_DETAILS = b"nebis1:466f24845f3cf6d9\tmethod=POST\tpath=/orders\tmarks=hdf7aHost,hfb59X-Api-Key,h3e46X-Token,\n"
+RECORDED_RESPONSE = b'\xe7\x01\x00\x92\x03\x01\x0cContent-Type\x10application/json\n{"run": 1}\x97O\x00t'
 
 
 class Binding(GatewayTest):
@@ -83,18 +93,39 @@ class Binding(GatewayTest):
         [line] = [line for line in self.gateway.log().splitlines() if NO_CREDENTIAL in line]
         self.assertIn("POST /orders", line)
 
-    def test_retry_crosses_a_change_of_scheme(self) -> None:
+    def insert_recorded_requests(self) -> None:
+        self.configure(store="sqlite")
+        migration = self.run_program(NEBIS, "migrate", "--config", "nebis.yaml")
+        self.assertEqual(migration.returncode, 0, migration.stderr)
+        now = int(time.time() * 1000)
+        with contextlib.closing(sqlite3.connect(self.folder / "records.db")) as database, database:
+            database.execute("INSERT INTO idempotent_key_rule VALUES ('default', ?, ?)", (RECORDED_KEY_RULE, now))
+            for scheme, digest in RECORDED_HASHES.items():
+                row = {"trace_id": b"|-|default|s%d" % scheme, "biz_type": "default", "status": 1, "attempts": 1,
+                       "version": now * 1000, "owner": bytes(range(16)), "request_hash": bytes.fromhex(digest),
+                       "create_time": now, "update_time": now, "lease_expire_time": now,
+                       "expire_time": now + 86_400_000, "request_body": RECORDED_DETAILS,
+                       "response_body": RECORDED_RESPONSE}
+                database.execute(f"INSERT INTO idempotent_record ({', '.join(row)}) VALUES (:{', :'.join(row)})", row)
+
+    def test_records_of_each_hash_scheme_answer_their_owner(self) -> None:
+        self.insert_recorded_requests()
+        self.start(store="sqlite")
         ada = WEB | {"X-Token": "ada"}
-        responses = {}
-        for key, top in enumerate([{"request_hash_scheme": 3}, {"defaults": "0.2"}, {"defaults": "0.3"}, {},
-                                   {"request_hash_scheme": 3}]):
-            self.start(store="sqlite", top=top)
-            responses[key] = self.assert_fresh(self.post(key, headers=ada))
-            for earlier, first in responses.items():
-                self.assert_replay(self.post(earlier, headers=ada), first)
-                self.assert_problem(self.post(earlier, b"{}", ada), 422, "mismatch")
-                self.assert_problem(self.post(earlier), 409, "other-credential")
-            self.gateway.stop()
+        for scheme in RECORDED_HASHES:
+            key = f"s{scheme}"
+            retry = self.post(key, headers=ada)
+            self.assertEqual((retry.status, retry.get("Idempotency-Replayed"), retry.json()), (201, "true", {"run": 1}))
+            self.assert_problem(self.post(key, b"{}", ada), 422, "mismatch")
+            self.assert_problem(self.post(key), 409, "other-credential")
+        self.assert_runs(0)
+
+    def test_a_hash_scheme_below_4_stops_the_start(self) -> None:
+        for scheme in 1, 2, 3:
+            self.configure(top={"request_hash_scheme": scheme})
+            refused = self.run_program(NEBIS, "gateway", "--config", "nebis.yaml")
+            self.assertEqual(refused.returncode, 5, refused.stderr)
+            self.assertRegex(refused.stderr, "(?s)request-hash-scheme.*docs/operate/upgrade.md")
 
 
 if __name__ == "__main__":

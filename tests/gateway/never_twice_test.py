@@ -80,7 +80,8 @@ class Failures(GatewayTest):
         self.assert_unknown()
 
     def test_timeout(self):
-        self.start(routes={"orders": route(timeout_millis=300, late_response_millis=0)})
+        self.start(routes={"orders": route(timeout_millis=300)},
+                   upstreams={"default": {"urls": self.service.url, "late_response_millis": 0}})
         gate = self.hold()
         self.assert_problem(self.begin().response(), 504, "upstream-timeout")
         gate.set()

@@ -105,9 +105,12 @@ class Closing(ReceiptTest):
 
     def test_recovered_response_follows_the_status_rules(self) -> None:
         self.start_shop(release_statuses=[402, 500], unknown_statuses=418)
+        unwritten = {"Nebis-Receipt-Writes": "none"}
         for number, (row, expected) in enumerate([
-                (committed(429), 201), (committed(402), 201), (committed(307, {"Location": "/orders/"}), 201),
-                (committed(307, {"Location": "/other"}), 307), (committed(422), 422), (committed(500), 500),
+                (committed(429, unwritten), 201), (committed(402, unwritten), 201),
+                (committed(307, unwritten | {"Location": "/orders/"}), 201),
+                (committed(307, unwritten | {"Location": "/other"}), 307),
+                (committed(422, unwritten), 422), (committed(500, unwritten), 500),
                 (committed(418), "outcome-unknown"), (committed(body=None), "done-not-stored")]):
             with self.subTest(row):
                 self.shop.mishap(row)

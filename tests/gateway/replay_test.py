@@ -40,10 +40,10 @@ class Fidelity(GatewayTest):
         self.assertEqual([message.get("Accept-Encoding") for message in self.service.requests], ["identity", "gzip"])
 
     def test_response_that_is_compressed_anyway_keeps_its_encoding(self):
-        self.start()
+        self.start(routes={"orders": route(accept_encoding="identity")})
         self.answer(201, gzip.compress(b"tea"), {"Content-Encoding": "gzip"})
         self.post()
-        again = self.post()
+        again = self.post(headers={"Accept-Encoding": "gzip"})
         self.assertEqual((again.get("Content-Encoding"), gzip.decompress(again.body)), ("gzip", b"tea"))
 
     def test_every_kind_of_framing(self):

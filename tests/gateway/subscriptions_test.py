@@ -206,7 +206,7 @@ class OtherSenders(WebhookTest):
             self.start_sender({"provider": "token", **settings})
             for wrong in {}, {name: scheme + SECRET[:-1]}, {name: scheme + SECRET + "x"}:
                 self.assert_problem(self.post(headers=wrong, target="/events"), 401, "unauthenticated")
-            for status in 500, 200:
+            for status in 404, 200:
                 self.answer(status)
                 last = self.assert_fresh(self.post(headers={name: scheme + SECRET}, target="/events"), status)
             self.assert_replay(self.post(headers={name: scheme + SECRET}, target="/events"), last)
