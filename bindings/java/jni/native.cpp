@@ -185,13 +185,6 @@ JNIEXPORT jbyteArray Java_io_nebis_jni_Native_httpProblem(JNIEnv* env, jclass, j
     });
 }
 
-JNIEXPORT jint Java_io_nebis_jni_Native_parseDefaults(JNIEnv* env, jclass, jbyteArray packed) {
-    return guarded(env, [&] {
-        Reader in(env, packed);
-        return static_cast<jint>(nebis_parse_defaults(in.bytes()));
-    });
-}
-
 JNIEXPORT jint Java_io_nebis_jni_Native_redeliveryFor(JNIEnv* env, jclass, jbyteArray packed) {
     return guarded(env, [&] {
         Reader in(env, packed);
@@ -350,14 +343,6 @@ JNIEXPORT void Java_io_nebis_jni_Native_setLogin(JNIEnv* env, jclass, jlong engi
 
 JNIEXPORT void Java_io_nebis_jni_Native_registerOrigin(JNIEnv* env, jclass, jlong operation, jbyteArray packed) {
     guarded(env, [&] { check(env, nebis_register_origin(as_operation(operation), Reader(env, packed).name())); });
-}
-
-JNIEXPORT void Java_io_nebis_jni_Native_reportUnenforcedRule(JNIEnv* env, jclass, jlong operation, jbyteArray packed) {
-    guarded(env, [&] {
-        Reader in(env, packed);
-        const char* rule = in.name();
-        check(env, nebis_report_unenforced_rule(as_operation(operation), rule, in.bytes()));
-    });
 }
 
 JNIEXPORT void Java_io_nebis_jni_Native_leaveTransaction(JNIEnv* env, jclass, jlong call) {

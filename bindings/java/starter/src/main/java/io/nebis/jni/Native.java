@@ -49,8 +49,6 @@ final class Native {
 
     static native byte[] httpProblem(byte[] typeDetailAndDelay);
 
-    static native int parseDefaults(byte[] text);
-
     static native boolean namesCaller(byte[] headerName);
 
     static native int grpcCode(byte[] problem, int httpStatus, boolean handlerRan);
@@ -92,8 +90,6 @@ final class Native {
     static native void clearRecords(long operation);
 
     static native void setLogin(long engine, byte[] arguments);
-
-    static native void reportUnenforcedRule(long operation, byte[] arguments);
 
     static native void registerOrigin(long operation, byte[] name);
 

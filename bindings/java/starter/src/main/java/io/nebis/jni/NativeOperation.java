@@ -62,20 +62,6 @@ public final class NativeOperation {
         });
     }
 
-    /** Counts a case that later defaults would have stopped, and logs it. The detail must not contain a key. */
-    public void reportUnenforced(Behaviour behaviour, String detail) {
-        byte[] packed = new Packer(256).name(behaviour.rule()).text(detail).array();
-        engine.use(unused -> {
-            Native.reportUnenforcedRule(handle, packed);
-            return null;
-        });
-    }
-
-    /** Like {@link #reportUnenforced}, for a caller that logs the case itself. */
-    public void countUnenforced(Behaviour behaviour) {
-        reportUnenforced(behaviour, "");
-    }
-
     /** Like {@link #begin}, but returns at once. Not for an operation with its own transaction. */
     public AsyncCall beginAsync(Request request) {
         return request.packFor(packed -> engine.use(unused -> engine.queue().begin(handle, packed)));

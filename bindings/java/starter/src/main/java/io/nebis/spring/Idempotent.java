@@ -78,8 +78,7 @@ public @interface Idempotent {
 
     /**
      * For a method with {@link #steps}: the name of the {@link AbandonedCallback} bean that finishes or undoes the
-     * requests whose clients do not retry. The method's arguments are then stored. It needs {@code defaults: "0.5"}
-     * or later.
+     * requests whose clients do not retry. The method's arguments are then stored.
      */
     String onAbandoned() default "";
 

@@ -111,9 +111,6 @@ final class Call {
             LOG.warn("{} differs from an earlier one with its key (request id {}). Send the same body in each attempt, "
                     + "and give calls whose order changes a {} header.", destination, requestId, OutgoingCalls.NAME);
         }
-        if (hasEffect && !reply.failed() && origin.context() instanceof CallingAttempt attempt) {
-            attempt.keyedCallSucceeded();
-        }
         end(reply.failed());
         return null;
     }

@@ -2,7 +2,6 @@
 package io.nebis.spring.cloud;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.nebis.spring.guess.Envelopes;
 import io.nebis.spring.web.UnfinishedRequest;
 import java.io.IOException;
 import java.util.List;

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.test;
 
-import io.nebis.jni.NativeEngine;
-import io.nebis.spring.boot.EngineJson;
 import io.nebis.spring.effects.DeclaredEffects;
 import io.nebis.spring.method.IdempotentMethod;
 import java.util.LinkedHashSet;
@@ -10,7 +8,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** What a test could not see or try, and a risk in the settings. */
+/** What a test could not see or try. */
 final class Notes {
     private final Set<String> lines = new LinkedHashSet<>();
 
@@ -23,10 +21,6 @@ final class Notes {
     }
 
     void describe(CrashPlan plan, Attempt clean, Successes successes, List<Scenarios.Interruption> interruptions) {
-        Object warning = EngineJson.parseMap(plan.beans.getBean(NativeEngine.class).health()).get("defaults_warning");
-        if (warning != null) {
-            lines.add("Warning: " + warning + ".");
-        }
         boolean isShared = clean.calls.stream().filter(call -> call.isOutermost && call.method != null)
                 .allMatch(call -> "public".equals(call.method.operation().setting("scope")));
         if (plan.anotherUser == null && !isShared) {

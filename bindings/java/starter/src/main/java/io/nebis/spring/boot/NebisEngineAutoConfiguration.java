@@ -36,7 +36,12 @@ public class NebisEngineAutoConfiguration {
         NebisSettings settings = SettingsReader.read(environment, () -> DeclaredOperations.names(beans));
         NativeLibrary.load(environment.getProperty(NativeLibrary.PATH_PROPERTY),
                 environment.getProperty(NativeLibrary.EXTRACT_TO_PROPERTY));
-        new SpringConnections(settings, environment, beans).apply();
+        try {
+            new SpringConnections(settings, environment, beans).apply();
+        } catch (NebisStartupException e) {
+            DefaultsCheck.ofProperties(settings);
+            throw e;
+        }
         customizers.orderedStream().forEach(customizer -> customizer.customize(settings));
         return settings;
     }

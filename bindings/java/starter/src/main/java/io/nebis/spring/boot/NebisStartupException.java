@@ -2,7 +2,7 @@
 package io.nebis.spring.boot;
 
 /** Nebis cannot start. The message says what failed and how to fix it. */
-public final class NebisStartupException extends RuntimeException {
+public class NebisStartupException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     private final String problem;

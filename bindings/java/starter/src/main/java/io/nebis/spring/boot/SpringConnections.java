@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.boot;
 
-import io.nebis.jni.Behaviour;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
@@ -75,8 +74,7 @@ final class SpringConnections {
 
     /** The record keeps duplicates away from a transaction. Redis stays connected, for other methods and purges. */
     private void leaveTransactionsUnlocked() {
-        boolean skipsRedis = Behaviour.of(settings.get("defaults")).contains(Behaviour.SKIPS_REDIS_FOR_TRANSACTIONS);
-        if (skipsRedis && !settings.hasAny("lock", "cache-only")) {
+        if (!settings.hasAny("lock", "cache-only")) {
             settings.offer("lock.skip-atomic", "true", "the default");
         }
         settings.offer("lock.cache-only", "true", "the default");
@@ -210,23 +208,21 @@ final class SpringConnections {
     }
 
     /** A file on each machine would hide the instances' keys from each other. */
-    private void askForMongo(String section, String property) {
+    private NebisStartupException askForMongo(String section, String property) {
         String problem = "The application's only database is MongoDB, which Nebis does not use unless it is told to.";
         String remedy = !choice.hasDriver("mongodb") ? "This platform's library has no MongoDB store, so set "
                 + NebisSettings.PREFIX + section + ".url to a Redis or an SQL database."
                 : "Set " + NebisSettings.PREFIX + section + ".url="
                 + (property.endsWith("uri") ? "${" + property + "}" : "mongodb://host/database")
                 + ", and install libmongoc; see docs/guide/stores.md.";
-        if (Behaviour.of(settings.get("defaults")).contains(Behaviour.REQUIRES_STORE_CHOICE)) {
-            throw new NebisStartupException(problem, remedy);
-        }
-        LOG.warn("{} {} {}", problem, remedy,
-                settings.get("defaults") == null ? "" : Behaviour.REQUIRES_STORE_CHOICE.howToEnforce());
+        return new NebisStartupException(problem, remedy + " If the application has run with Nebis before, its records "
+                + "are in the SQLite file nebis.db. Move them with `nebis copy` first, or their retries run again; see "
+                + "docs/operate/backup.md.");
     }
 
     private void useSqlite(String section) {
         if (mongoProperty() != null) {
-            askForMongo(section, mongoProperty());
+            throw askForMongo(section, mongoProperty());
         }
         if (!choice.hasDriver("sqlite")) {
             throw new NebisStartupException("Nebis has no place for its records: the application has neither a "

@@ -22,27 +22,19 @@ public final class CallerScope {
     private final Callers callers;
     private final String scope;
     private final boolean scopedByHeader;
-    private final boolean requiresNamedUser;
-    private final boolean keepsDeclaredCaller;
     private final boolean returnsNothing;
-    private final boolean separatesRpcAccounts;
 
     /**
      * Reads the operation's scope.
      *
-     * @param keepsDeclaredCaller keys stay as in release 0.2.0, and other callers are only bound
      * @param returnsNothing the method is a service with a business key and without a value
      */
-    public CallerScope(Callers callers, NativeOperation operation, boolean keepsDeclaredCaller,
-                       boolean requiresNamedUser, boolean separatesRpcAccounts, boolean returnsNothing) {
+    public CallerScope(Callers callers, NativeOperation operation, boolean returnsNothing) {
         operationName = operation.name();
         this.callers = callers;
-        this.keepsDeclaredCaller = keepsDeclaredCaller;
         this.returnsNothing = returnsNothing;
         scope = operation.setting("scope");
         scopedByHeader = !operation.setting("scope-header").isEmpty();
-        this.requiresNamedUser = requiresNamedUser;
-        this.separatesRpcAccounts = separatesRpcAccounts;
     }
 
     /**
@@ -53,14 +45,14 @@ public final class CallerScope {
      */
     public boolean apply(Request request, boolean signedToken) {
         boolean perCaller = "caller".equals(scope);
-        Callers.Found found = callers.find(!requiresNamedUser || !perCaller);
+        Callers.Found found = callers.find(!perCaller);
         if (!perCaller && !"tenant".equals(scope)) {
             request.principal(found.stable().principal()).tenant(found.stable().tenant());
             return false;
         }
         InboundRequest inbound = RpcRequest.ofCaller();
         Sender sender = inbound.sender();
-        boolean keepsKeys = keepsDeclaredCaller || signedToken || scopedByHeader;
+        boolean keepsKeys = signedToken || scopedByHeader;
         Caller used = keepsKeys ? found.stable() : found.recognized();
         request.principal(used.principal()).tenant(used.tenant());
         if (perCaller && sender == null && used.principal() == null && used.tenant() == null) {
@@ -71,7 +63,7 @@ public final class CallerScope {
             request.previousCaller(found.declared().principal(), found.declared().tenant());
         }
         if (sender != null) {
-            boolean hasAccountKeys = perCaller && !keepsKeys && (separatesRpcAccounts || !inbound.isServiceCall());
+            boolean hasAccountKeys = perCaller && !keepsKeys;
             request.sender(sender, found.recognized().principal(), found.recognized().tenant(),
                     (hasAccountKeys ? Sender.ACCOUNT_KEYS : 0) | (returnsNothing ? Sender.NO_RESPONSE : 0)
                             | (inbound.isServiceCall() ? Sender.SERVICE_CALL : 0));

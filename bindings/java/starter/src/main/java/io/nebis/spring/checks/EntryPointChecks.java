@@ -29,7 +29,7 @@ public final class EntryPointChecks {
 
     private EntryPointChecks() { }
 
-    /** Throws, or warns under earlier defaults. {@code hasNamedKey} is false if Nebis would choose the key. */
+    /** Throws for such a method. {@code hasNamedKey} is false if Nebis would choose the key. */
     public static void check(IdempotentMethod method, boolean hasNamedKey) {
         MergedAnnotation<?> rocketMq = method.kind() != MethodKind.LISTENER ? MergedAnnotation.missing()
                 : MergedAnnotations.from(method.targetClass(), MergedAnnotations.SearchStrategy.TYPE_HIERARCHY)
@@ -41,8 +41,7 @@ public final class EntryPointChecks {
         }
         String problem = rocketMq.isPresent() ? problemOfRocketMq(rocketMq, hasNamedKey || namesRocketMqKeys)
                 : isStreamConsumer(method) ? problemOfStream(method, hasNamedKey) : problemOfRpc(method);
-        if (problem != null && method.compat().rules().unsafeEntryPoints()
-                .stops(method.operation(), StartupChecks.describe(method.method()) + ": " + problem)) {
+        if (problem != null) {
             throw new IllegalArgumentException(problem);
         }
     }

@@ -27,8 +27,7 @@ public final class StepChecks {
 
     private StepChecks() { }
 
-    /** {@code request} is null unless the method is one of its steps. */
-    public static void check(IdempotentMethod method, IdempotentMethod request, BeanFactory beans) {
+    public static void check(IdempotentMethod method, BeanFactory beans) {
         checkDeclaration(method);
         if (!method.isStep()) {
             return;
@@ -38,7 +37,7 @@ public final class StepChecks {
             throw new IllegalArgumentException("a step with @Async would run outside its request; remove @Async, and "
                     + "call the step through IdempotentContext.stepExecutor()");
         }
-        checkCallsOnThis(method, request);
+        checkCallsOnThis(method);
         if (holdsEntity(ResolvableType.forType(ValueCodec.valueType(method.method(), method.targetClass())), 0)) {
             LogFactory.getLog(StepChecks.class).warn("The step '" + method.name() + "' returns a JPA entity. A retry "
                     + "gets a copy, which does not show what later steps have changed, and so may take another branch. "
@@ -63,10 +62,6 @@ public final class StepChecks {
         if (method.isStep() && method.kind() != MethodKind.SERVICE) {
             throw new IllegalArgumentException("a controller or listener cannot be a step; move the step to a service");
         }
-        if (method.isStep() && method.needsEffects()) {
-            throw new IllegalArgumentException("a step says what it changes; set effects = \"database\" if that is "
-                    + "only rows, and otherwise effects = \"external\"");
-        }
         if (method.annotation().steps().length > 0 && Stream.of("io.seata", "org.apache.seata")
                 .anyMatch(seata -> method.hasAnnotation(seata + ".spring.annotation.GlobalTransactional"))) {
             throw new IllegalArgumentException("it has steps, which a rollback would undo; move @GlobalTransactional "
@@ -75,11 +70,10 @@ public final class StepChecks {
     }
 
     /** Follows the calls on {@code this} back from the step. A caller with a record of its own protects the effect. */
-    private static void checkCallsOnThis(IdempotentMethod step, IdempotentMethod request) {
+    private static void checkCallsOnThis(IdempotentMethod step) {
         List<Method> all = Arrays.stream(ReflectionUtils.getUniqueDeclaredMethods(step.targetClass()))
                 .filter(method -> !method.isBridge()).toList();
         Set<SelfInvocations.Call> calls = SelfInvocations.find(step.targetClass(), all);
-        boolean hasRequest = all.stream().anyMatch(StepChecks::hasSteps);
         List<Method> unprotected = new ArrayList<>(List.of(step.method()));
         for (int i = 0; i < unprotected.size(); i++) {
             for (SelfInvocations.Call call : calls) {
@@ -87,26 +81,17 @@ public final class StepChecks {
                     continue;
                 }
                 Method from = call.from(); // null in an inner class
-                if (from == null ? hasRequest : hasSteps(from)) {
+                if (from == null || hasSteps(from)) {
                     throw new IllegalArgumentException(describe(call));
                 }
-                if (from == null) {
-                    refuseOrReport(step, request, call);
-                } else if (!AnnotatedElementUtils.hasAnnotation(from, Idempotent.class)
-                        && !unprotected.contains(from)) {
-                    unprotected.add(from);
-                    if (!Modifier.isPrivate(from.getModifiers())) {
-                        refuseOrReport(step, request, call);
-                    }
+                if (AnnotatedElementUtils.hasAnnotation(from, Idempotent.class) || unprotected.contains(from)) {
+                    continue;
                 }
+                if (!Modifier.isPrivate(from.getModifiers())) { // a request in another bean may call it
+                    throw new IllegalArgumentException(describe(call));
+                }
+                unprotected.add(from);
             }
-        }
-    }
-
-    /** Other beans can reach this call. Whether a request does is not known. */
-    private static void refuseOrReport(IdempotentMethod step, IdempotentMethod request, SelfInvocations.Call call) {
-        if (step.compat().rules().steps().stops(request.operation(), "")) {
-            throw new IllegalArgumentException(describe(call));
         }
     }
 

@@ -76,12 +76,8 @@ public final class SuspendChecks {
                 || !SuspendFunctions.resultType(method.method()).getTypeName().startsWith("kotlin.Result<")) {
             return;
         }
-        String problem = "Spring's proxy can turn the failed Result of a suspend function into a success; return the "
-                + "value itself, and use runCatching in the caller";
-        if (method.compat().rules().unprotectableMethods().isEnforced()) {
-            throw new IllegalArgumentException(problem);
-        }
-        LogFactory.getLog(SuspendChecks.class).warn("Operation '" + method.name() + "': " + problem);
+        throw new IllegalArgumentException("Spring's proxy can turn the failed Result of a suspend function into a "
+                + "success; return the value itself, and use runCatching in the caller");
     }
 
     /** Reads the function, or one of the classes into which Kotlin has compiled its lambdas. */

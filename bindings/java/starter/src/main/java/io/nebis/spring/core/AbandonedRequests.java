@@ -62,8 +62,7 @@ final class AbandonedRequests extends NativeAbandonedCallback {
     void save(Request request, Object[] arguments) {
         SavedLogin login = SavedLogin.current(callers);
         boolean lacksTenant = login.caller().tenant() != null && !request.hasTenant();
-        boolean lacksLogin = !login.isPlain() && method.compat().rules().unprotectableMethods().isEnforced();
-        request.savedArguments(saved.write(arguments, lacksTenant || lacksLogin ? login.write() : ""));
+        request.savedArguments(saved.write(arguments, lacksTenant || !login.isPlain() ? login.write() : ""));
     }
 
     @Override

@@ -2,7 +2,6 @@
 package io.nebis.spring.core;
 
 import io.nebis.spring.caller.ReactiveCaller;
-import io.nebis.spring.compat.Replays;
 import java.security.CodeSource;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -17,6 +16,7 @@ import org.springframework.aop.framework.Advised;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.aop.framework.ReflectiveMethodInvocation;
 import org.springframework.aop.interceptor.ExposeInvocationInterceptor;
+import org.springframework.core.Ordered;
 
 /** The other advice around a protected method. */
 final class AdviceChain {
@@ -29,21 +29,10 @@ final class AdviceChain {
 
     private final Class<?> targetClass;
     private final List<Object> checks;
-    private final boolean showsResult;
     private boolean mayChangeValue;
 
-    /** Under the rules before 0.4, this ends the checks where the method would start. */
-    private static final class DuplicateNotExecuted extends RuntimeException {
-        private static final long serialVersionUID = 1L;
-
-        DuplicateNotExecuted() {
-            super("the call is a duplicate, and gets the stored response", null, false, false);
-        }
-    }
-
-    AdviceChain(ProxyMethodInvocation call, Class<?> targetClass, Replays replays) {
+    AdviceChain(ProxyMethodInvocation call, Class<?> targetClass) {
         this.targetClass = targetClass;
-        showsResult = replays.usesDeclaredRepeatRules();
         ProxyFactory selected = new ProxyFactory();
         boolean inside = false;
         for (Advisor advisor : call.getProxy() instanceof Advised proxy ? proxy.getAdvisors() : new Advisor[0]) {
@@ -55,13 +44,11 @@ final class AdviceChain {
             Advice advice = advisor.getAdvice();
             AbstractAspectJAdvice aspect = advice instanceof AbstractAspectJAdvice found ? found : null;
             Class<?> owner = aspect != null ? aspect.getAspectJAdviceMethod().getDeclaringClass() : advice.getClass();
-            boolean own = !FRAMEWORK.matcher(owner.getName()).lookingAt()
-                    || replays.recognizesAdviceByJar() && isShippedWith(owner, targetClass);
+            boolean own = !FRAMEWORK.matcher(owner.getName()).lookingAt() || isShippedWith(owner, targetClass);
             boolean after = aspect != null && aspect.isAfterAdvice();
             mayChangeValue |= own && (aspect == null || advice instanceof AspectJAfterReturningAdvice
                     || !after && !aspect.isBeforeAdvice());
-            if (inside && !after && (advice instanceof AuthorizedMonoAdvice
-                    || replays.mayAuthorize(advisor, owner, own))) {
+            if (inside && !after && (advice instanceof AuthorizedMonoAdvice || mayAuthorize(advisor, owner, own))) {
                 selected.addAdvisor(advisor);
             }
         }
@@ -71,16 +58,17 @@ final class AdviceChain {
         checks = selected.getInterceptorsAndDynamicInterceptionAdvice(call.getMethod(), targetClass);
     }
 
+    /** Nothing says whether advice without an order is meant to run before or after Nebis, so it may be a check. */
+    private static boolean mayAuthorize(Advisor advisor, Class<?> owner, boolean own) {
+        boolean unordered = !(advisor instanceof Ordered ordered) || ordered.getOrder() == Ordered.LOWEST_PRECEDENCE;
+        return own && unordered || owner.getName().startsWith("org.springframework.security.");
+    }
+
     /** An application may use a framework's package, as those that began as one of its samples do. */
     private static boolean isShippedWith(Class<?> advice, Class<?> target) {
         CodeSource source = advice.getProtectionDomain().getCodeSource();
         return source != null && source.equals(target.getProtectionDomain().getCodeSource())
                 && !source.equals(AdviceChain.class.getProtectionDomain().getCodeSource());
-    }
-
-    /** Returns whether a replay's checks see its result, in place of an exception that says that it is a duplicate. */
-    boolean showsResult() {
-        return showsResult;
     }
 
     /** Returns whether the application's advice sees the value after the method, and so may mask or complete it. */
@@ -100,10 +88,7 @@ final class AdviceChain {
                 @Override
                 protected Object invokeJoinpoint() throws Throwable {
                     passed.set(true);
-                    if (showsResult) {
-                        return result.run();
-                    }
-                    throw new DuplicateNotExecuted();
+                    return result.run();
                 }
             }.proceed();
             return passed.get() ? PASSED : refusal;

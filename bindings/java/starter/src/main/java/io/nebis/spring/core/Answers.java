@@ -10,7 +10,6 @@ import io.nebis.jni.Response;
 import io.nebis.spring.IdempotentException;
 import io.nebis.spring.IdempotentInvocation;
 import io.nebis.spring.RepeatSubmitException;
-import io.nebis.spring.compat.Replays;
 import io.nebis.spring.listener.ListenerResults;
 import io.nebis.spring.listener.SkippedListener;
 import io.nebis.spring.method.ExceptionCodec;
@@ -34,7 +33,6 @@ final class Answers {
     private static final List<Header> REPLAYED = List.of(new Header("Idempotency-Replayed", "true"));
 
     private final ProtectedMethod method;
-    private final Replays variant;
     private final MethodKind kind;
     private final ValueCodec values;
     private final boolean isJob;
@@ -49,7 +47,6 @@ final class Answers {
                 "该请求的事务已经提交，但这里没有它的结果。请先查询结果，再发起新的请求。");
         this.method = method;
         this.duplicates = duplicates;
-        variant = method.compat().replays();
         kind = method.kind();
         values = method.values();
         isJob = values.isVoid() && MethodKind.isScheduled(method.method());
@@ -61,7 +58,7 @@ final class Answers {
         try {
             value = valueOf(call, invocation, cause);
         } catch (IdempotentException refusal) {
-            if (variant.reportsUnfinishedWork() && refusal.getHttpResponse() != null
+            if (refusal.getHttpResponse() != null
                     && NativeRules.redeliveryFor(refusal.getProblem()) != NativeRules.Redelivery.FAIL) {
                 invocation.request().protectStatus(refusal);
             }
@@ -73,17 +70,16 @@ final class Answers {
         return value;
     }
 
-    /** Is called for each exception that leaves the method. Under the earlier rules, {@link #deliver} does less. */
+    /** Is called for each exception that leaves the method. */
     void protectStatus(Throwable failure, Invocation invocation) {
         boolean isOpen = invocation.unfinished() != null || failure instanceof IdempotentException own
                 && own.getHttpResponse() != null && own.getHttpResponse().header(UnfinishedRequest.HEADER) != null;
         if (isOpen && kind == MethodKind.CONTROLLER) {
             invocation.request().setHeader(UnfinishedRequest.HEADER, "true"); // also for the application's handlers
         }
-        if (invocation.unfinished() != null && !variant.keepsAnswerOfStep(failure)) {
+        if (invocation.unfinished() != null) {
             invocation.request().protectStatus(invocation.unfinished());
-        } else if (variant.usesDeclaredRepeatRules() && failure instanceof IdempotentException refusal
-                && refusal.getHttpResponse() != null) {
+        } else if (failure instanceof IdempotentException refusal && refusal.getHttpResponse() != null) {
             invocation.request().protectStatus(refusal);
         }
     }
@@ -95,8 +91,7 @@ final class Answers {
             own.initHttpResponse(call.httpResponse());
         }
         if (!method.steps().isEmpty() && UnfinishedRequest.isOpen(call.answer())) {
-            boolean mayStillSucceed = method.compat().rules().steps().isEnforced()
-                    && (method.abandoned().isPresent() || !"unfinished".equals(call.answer().problem()));
+            boolean mayStillSucceed = method.abandoned().isPresent() || !"unfinished".equals(call.answer().problem());
             invocation.leftUnfinished(
                     new UnfinishedRequest(call.answer(), call.httpResponse(), failure, mayStillSucceed));
         }
@@ -182,7 +177,7 @@ final class Answers {
             throw new IdempotentException(answer.problem(), answer.message(), answer.retryAfterMillis(),
                     call.httpResponse(), cause);
         }
-        boolean needsValue = !finished && kind == MethodKind.SERVICE && variant.reportsUnfinishedWork();
+        boolean needsValue = !finished && kind == MethodKind.SERVICE;
         boolean mayReturn = finished || kind != MethodKind.LISTENER && !(needsValue && values.isVoid());
         if (answer.produced() && mayReturn) {
             return decode(answer, invocation);

@@ -49,9 +49,4 @@ interface AttemptContext extends IdempotentContext, StepCaller, CallingAttempt {
     default void markEffectStart() {
         results().outsideEffects().markStart();
     }
-
-    @Override
-    default void keyedCallSucceeded() {
-        results().outsideEffects().keyedCallSucceeded();
-    }
 }

@@ -18,7 +18,6 @@ import io.nebis.spring.effects.WriteWatch;
 import io.nebis.spring.effects.Writes;
 import io.nebis.spring.method.ExceptionCodec;
 import io.nebis.spring.method.MethodKind;
-import io.nebis.spring.method.ReturnTypes;
 import io.nebis.spring.rules.AttemptRules;
 import io.nebis.spring.rules.Decision;
 import io.nebis.spring.rules.Decision.Action;
@@ -29,8 +28,6 @@ import io.nebis.spring.rules.Facts.Contract;
 import io.nebis.spring.rules.Facts.Declaration;
 import io.nebis.spring.rules.Facts.Exit;
 import io.nebis.spring.rules.Facts.TransactionEnd;
-import io.nebis.spring.rules.Guesses;
-import io.nebis.spring.rules.Verdict;
 import io.nebis.spring.steps.CalledSteps;
 import io.nebis.spring.steps.CarriedValue;
 import io.nebis.spring.steps.StepCall;
@@ -46,9 +43,6 @@ import java.util.function.Supplier;
 /** Collects the {@link Facts} of one attempt, and encodes what {@link AttemptRules} makes of them. */
 final class AttemptResults {
     private final NativeCall call;
-    private final AttemptRules rules;
-    /** Null if the method declares its effects. */
-    private final Guesses guesses;
     private final ProtectedMethod method;
     private final OutsideEffects outside;
     private final Invocation invocation;
@@ -72,8 +66,6 @@ final class AttemptResults {
         this.call = call;
         this.method = method;
         this.invocation = invocation;
-        rules = method.contract().rules();
-        guesses = method.contract().guesses();
         writes = new AttemptWrites(method, method.contract().watchesWrites() ? watch : null);
         outside = new OutsideEffects(method, writes);
         stepCall = invocation.stepCall();
@@ -130,7 +122,7 @@ final class AttemptResults {
 
     /** Returns whether a value may be final although the attempt has written nothing. */
     boolean maySucceed(Object value) {
-        return !markedNotExecuted && method.successRule().maySucceed(value, invocation, outside.hasSuccessfulCall());
+        return !markedNotExecuted && method.successRule().maySucceed(value, invocation);
     }
 
     CalledSteps calledSteps() {
@@ -156,7 +148,7 @@ final class AttemptResults {
     /** The method's value or, if it is not null, its exception has been recorded and goes to the caller. */
     void delivering(Throwable failure) {
         if (stepCall != null) {
-            stepCall.ran(call.answer(), failure, writes.current());
+            stepCall.ran(call.answer(), failure);
         } else if (failure != null) {
             method.answers().noteOwnFailure(failure, call, invocation);
         }
@@ -167,7 +159,7 @@ final class AttemptResults {
     }
 
     boolean isRetryable(Throwable failure) {
-        return markedNotExecuted || method.classifier().isRetry(choose(failure));
+        return markedNotExecuted || choose(failure).declaration() == Declaration.RETRY;
     }
 
     /** Encodes a value. */
@@ -204,11 +196,9 @@ final class AttemptResults {
             return ofFailure(hidden, () -> success);
         }
         boolean isFallback = hidden != null && (!isDeclared(hidden) || isRetryable(hidden));
-        Exit exit = isFallback ? Exit.FALLBACK
-                : method.successRule().exitOf(value, success.response(), invocation, outside.hasSuccessfulCall());
+        Exit exit = isFallback ? Exit.FALLBACK : method.successRule().exitOf(value, success.response(), invocation);
         boolean tellsEngine = exit == Exit.FAILURE_VALUE && (steps != null || stepCall != null);
-        return end(exit, Choice.NONE, tellsEngine ? success.with(List.of(Result.RETURNED_FAILURE)) : success,
-                all -> all.ofValue(value, success.response(), isFallback));
+        return end(exit, Choice.NONE, tellsEngine ? success.with(List.of(Result.RETURNED_FAILURE)) : success);
     }
 
     /** Describes a value that cannot be the result. Only a step's request gets it again, so no other is encoded. */
@@ -226,7 +216,7 @@ final class AttemptResults {
         Throwable deciding = hidden != null && !isDeclared(failure) && decidesWhenHidden(hidden) ? hidden : failure;
         Choice choice = choose(deciding);
         int failedStep = steps == null ? 0 : steps.failedStep(deciding);
-        if (failedStep != 0 && !rules.follows(choice.declaration())) {
+        if (failedStep != 0 && !choice.declaration().decides()) {
             // The engine frees the key only if no step has had an effect.
             choice = new Choice(deciding instanceof NotExecutedException ? Declaration.RETRY
                     : Declaration.LEFT_TO_ENGINE, false);
@@ -235,7 +225,7 @@ final class AttemptResults {
                 FailureClassifier.typeNames(deciding), failedStep, method.classifier().engineFlags());
         boolean isNoReply = method.entryPoint().isNoReply(deciding);
         return end(isNoReply || FailureClassifier.isTemporary(deciding) ? Exit.TEMPORARY_EXCEPTION : Exit.EXCEPTION,
-                choice, carrying(encoded, replacement), all -> all.ofFailure(deciding, isNested(deciding)))
+                choice, carrying(encoded, replacement))
                 .with(Circumstance.NO_REPLY, isNoReply)
                 .with(Circumstance.EXPLAINED, failedStep != 0 || method.classifier().isFinal(deciding))
                 .with(Circumstance.BUG, isBugAfterCompletion(deciding))
@@ -244,7 +234,7 @@ final class AttemptResults {
 
     AttemptEnd ofCommittedFailure(Throwable failure) {
         return end(Exit.COMMITTED_EXCEPTION, new Choice(choose(failure).declaration(), false),
-                Result.done(stamp(method.exceptions().encode(failure))), all -> all.ofCommittedFailure(failure))
+                Result.done(stamp(method.exceptions().encode(failure))))
                 .with(Circumstance.NO_REPLY, method.entryPoint().isNoReply(failure));
     }
 
@@ -259,14 +249,14 @@ final class AttemptResults {
     /** Describes an end that this circumstance decides alone. */
     AttemptEnd evident(Circumstance circumstance, Result encoded) {
         Exit exit = encoded.certainty() == Certainty.DONE ? Exit.OTHER_VALUE : Exit.EXCEPTION;
-        return end(exit, Choice.NONE, encoded, all -> Verdict.always(Certainty.UNKNOWN)).with(circumstance, true);
+        return end(exit, Choice.NONE, encoded).with(circumstance, true);
     }
 
     /** Returns whether it matters if the attempt has written. A step also tells its request if it has not. */
     boolean dependsOnWrites(AttemptEnd end) {
         Facts facts = end.facts();
-        return !AttemptRules.isEvident(facts)
-                && (rules.dependsOnWrites(facts) || facts.contract() == Contract.DATABASE_STEP && facts.keepsValue());
+        boolean isValueOfStep = facts.contract() == Contract.DATABASE_STEP && facts.keepsValue();
+        return !AttemptRules.isEvident(facts) && (AttemptRules.dependsOnWrites(facts) || isValueOfStep);
     }
 
     /** Decides by what the attempt has written until now. */
@@ -286,7 +276,7 @@ final class AttemptResults {
 
     /** Decides for these writes, whatever the attempt's own watch has seen. */
     DecidedEnd decide(AttemptEnd end, Writes known) {
-        return encode(end, rules.decide(end.facts(), known));
+        return encode(end, AttemptRules.decide(end.facts(), known));
     }
 
     /** Another thread may have started the effect since the method ended. */
@@ -296,10 +286,10 @@ final class AttemptResults {
                 ? writes.decide(facts.afterEffect()) : decision;
     }
 
-    private AttemptEnd end(Exit exit, Choice choice, Result encoded, Function<Guesses, Verdict> guess) {
+    private AttemptEnd end(Exit exit, Choice choice, Result encoded) {
         Choice own = markedNotExecuted ? new Choice(Declaration.MARKED_NOT_EXECUTED, false) : choice;
         Facts facts = new Facts(contract(), exit, own.declaration(), TransactionEnd.COMMITTED,
-                earlierEffect && lastRunHadNoEffect(), guesses == null ? null : guess.apply(guesses));
+                earlierEffect && lastRunHadNoEffect());
         return new AttemptEnd(facts.with(Circumstance.LISTED, own.isListed())
                 .with(Circumstance.MAY_HOLD, method.mayHold()), encoded);
     }
@@ -311,7 +301,6 @@ final class AttemptResults {
         return switch (method.effects()) {
             case DATABASE -> stepCall == null ? Contract.DATABASE : Contract.DATABASE_STEP;
             case EXTERNAL -> outside.isBeforeEffect() ? Contract.BEFORE_EFFECT : Contract.EXTERNAL;
-            case UNDECLARED -> Contract.UNDECLARED;
         };
     }
 
@@ -360,8 +349,7 @@ final class AttemptResults {
     private boolean decidesWhenHidden(Throwable failure) {
         boolean followsCompletion = writes.progress() == Progress.COMPLETE && FailureClassifier.isTemporary(failure)
                 || isBugAfterCompletion(failure);
-        return guesses != null ? guesses.decidesWhenHidden(failure)
-                : method.effects() == DeclaredEffects.EXTERNAL || isDeclared(failure) || followsCompletion;
+        return method.effects() == DeclaredEffects.EXTERNAL || isDeclared(failure) || followsCompletion;
     }
 
     private boolean isBugAfterCompletion(Throwable failure) {
@@ -369,7 +357,7 @@ final class AttemptResults {
     }
 
     private boolean isDeclared(Throwable failure) {
-        return rules.follows(choose(failure).declaration());
+        return choose(failure).declaration().decides();
     }
 
     /** No list or classifier was written for a call without a reply. */
@@ -386,8 +374,7 @@ final class AttemptResults {
         if (steps != null && steps.threw(failure)) {
             return true;
         }
-        return failure == nestedFailure || failure instanceof IdempotentException own && own.getHttpResponse() != null
-                && method.compat().replays().recognizesNestedRefusals(ReturnTypes.returnsMono(method.method()));
+        return failure == nestedFailure || failure instanceof IdempotentException own && own.getHttpResponse() != null;
     }
 
     /** The engine removes credentials, unless {@code http.replay-headers} names them. */

@@ -3,11 +3,9 @@ package io.nebis.spring.core;
 
 import io.nebis.spring.boot.NebisStartupException;
 import io.nebis.spring.checks.StartupChecks;
-import io.nebis.spring.compat.SafetyRules;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
@@ -18,17 +16,15 @@ final class Declarations {
 
     private Declarations() { }
 
-    /** Throws if the defaults require a missing declaration, and otherwise warns of it. */
+    /** Throws for a missing declaration, and warns of a doubtful one. */
     static void check(List<ProtectedMethod> methods) {
-        checkEffects(methods.stream().filter(ProtectedMethod::needsEffects).toList());
         checkFailures(methods.stream().filter(method -> method.successRule().needsExpression()).toList());
         checkStepEnvelopes(methods.stream().filter(step -> step.successRule().envelopeExpression() != null).toList());
         warnOfEnvelopes(methods.stream().filter(method -> method.successRule().looksLikeEnvelope()).toList());
         warnOfGlobalFailures(methods.stream()
                 .filter(method -> "hooked".equals(method.mode()) && method.successRule().hasExpression()).toList());
-        methods.stream().filter(method -> !method.classifier().generalRetrySettings().isEmpty())
-                .collect(Collectors.groupingBy(method -> method.compat().rules().generalExceptions().isEnforced()))
-                .forEach(Declarations::warnOfGeneralRetries);
+        warnOfGeneralRetries(
+                methods.stream().filter(method -> !method.classifier().generalRetrySettings().isEmpty()).toList());
     }
 
     private static void warnOfEnvelopes(List<ProtectedMethod> methods) {
@@ -50,32 +46,25 @@ final class Declarations {
         }
     }
 
-    private static void warnOfGeneralRetries(boolean areLimited, List<ProtectedMethod> methods) {
+    private static void warnOfGeneralRetries(List<ProtectedMethod> methods) {
+        if (methods.isEmpty()) {
+            return;
+        }
         String names = methods.stream().map(method -> StartupChecks.describe(method.method())).distinct().sorted()
                 .collect(Collectors.joining(", "));
         ProtectedMethod first = Collections.min(methods, Comparator.comparing(ProtectedMethod::name));
         String lines = first.classifier().generalRetrySettings().stream()
                 .map(setting -> "nebis.idempotent.operations." + first.name() + "." + setting)
                 .collect(Collectors.joining(" and "));
-        LOG.warn("The general retryable-exceptions or exception classifier " + (areLimited
-                ? "frees no key of these methods once an effect may have happened: " + names + ". If it does prove "
-                        + "that a method had no effect, give it to that operation, as in " + lines
-                : "frees the keys of these methods even after an effect, which a retry then repeats: " + names + ". "
-                        + first.compat().rules().generalExceptions().behaviour().howToEnforce()));
-    }
-
-    private static void checkEffects(List<ProtectedMethod> undeclared) {
-        String problem = "These @Idempotent methods do not say what they change: " + undeclared.stream()
-                .map(method -> StartupChecks.describe(method.method())).distinct().sorted()
-                .collect(Collectors.joining(", ")) + ".";
-        String remedy = "Set effects = \"database\" on a method that changes only rows, through the application's data "
-                + "sources and on its own thread. Set effects = \"external\" on any other; it then runs at most once. "
-                + "nebis.idempotent.effects sets one of them for all methods.";
-        report(undeclared, SafetyRules::effects, problem,
-                "Nebis has to guess, and may repeat an effect or replay a failure.", remedy);
+        LOG.warn("The general retryable-exceptions or exception classifier frees no key of these methods once an "
+                + "effect may have happened: " + names + ". If it does prove that a method had no effect, give it to "
+                + "that operation, as in " + lines);
     }
 
     private static void checkFailures(List<ProtectedMethod> undeclared) {
+        if (undeclared.isEmpty()) {
+            return;
+        }
         String problem = "These \"database\" methods do not say which of their results are failures: " + undeclared
                 .stream().map(method -> StartupChecks.describe(method.method())).distinct().sorted()
                 .collect(Collectors.joining(", ")) + ".";
@@ -85,11 +74,13 @@ final class Declarations {
                 + undeclared.stream().map(method -> method.successRule().advice() + " on "
                         + StartupChecks.describe(method.method())).distinct().sorted()
                 .collect(Collectors.joining("; ")) + ".";
-        report(undeclared, SafetyRules::failureExpression, problem,
-                "A success runs again if Nebis has seen no write.", remedy);
+        throw new NebisStartupException(problem, remedy);
     }
 
     private static void checkStepEnvelopes(List<ProtectedMethod> undeclared) {
+        if (undeclared.isEmpty()) {
+            return;
+        }
         String problem = "These steps return an envelope or a flag, and do not say which values are failures: "
                 + undeclared.stream().map(step -> StartupChecks.describe(step.method())).distinct().sorted()
                 .collect(Collectors.joining(", ")) + ".";
@@ -98,22 +89,6 @@ final class Declarations {
                         + StartupChecks.describe(step.method())).distinct().sorted().collect(Collectors.joining("; "))
                 + ". Leave out a code that can follow the effect, such as that of a timeout. If a step never returns a "
                 + "failure, give it failureExpression = \"none\".";
-        report(undeclared, SafetyRules::stepDeclarations, problem, "A refusal can then count as a success.", remedy);
-    }
-
-    private static void report(List<ProtectedMethod> undeclared, Function<SafetyRules, SafetyRules.Rule> select,
-                               String problem, String risk, String remedy) {
-        if (undeclared.isEmpty()) {
-            return;
-        }
-        if (undeclared.stream().anyMatch(method -> select.apply(method.compat().rules()).isEnforced())) {
-            throw new NebisStartupException(problem, remedy);
-        }
-        SafetyRules.Rule rule = select.apply(undeclared.get(0).compat().rules());
-        // Without `defaults`, the engine's one warning gives the risk and the lines to add.
-        if (undeclared.stream().anyMatch(method -> method.requestedSetting("defaults") != null)) {
-            LOG.warn(problem + " " + risk + " " + remedy + " " + rule.behaviour().howToEnforce());
-        }
-        undeclared.forEach(method -> method.operation().countUnenforced(rule.behaviour()));
+        throw new NebisStartupException(problem, remedy);
     }
 }

@@ -1,26 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
-import io.nebis.spring.RejectedException;
-import io.nebis.spring.compat.WriteWatching;
 import io.nebis.spring.effects.DeclaredEffects;
 import io.nebis.spring.effects.DoubtResolver;
 import io.nebis.spring.effects.R2dbcWatcher;
-import io.nebis.spring.guess.GuessedRules;
 import io.nebis.spring.method.IdempotentMethod;
 import io.nebis.spring.method.ReturnTypes;
-import io.nebis.spring.rules.AttemptRules;
-import io.nebis.spring.rules.Guesses;
 import io.nebis.spring.support.SuspendFunctions;
-import java.util.List;
 
 /**
  * What is known about one method's effects.
  *
- * @param guesses null if the method declares its effects
  * @param watchesWrites an attempt's writes are watched, and all of them can be seen
  */
-record EffectsContract(AttemptRules rules, Guesses guesses, boolean watchesWrites, DoubtResolver resolver) {
+record EffectsContract(boolean watchesWrites, DoubtResolver resolver) {
     /** Throws if the method promises to change only rows, and those cannot be watched. */
     static void check(IdempotentMethod method, Collaborators shared) {
         String obstacle = method.effects() == DeclaredEffects.DATABASE ? obstacle(method, shared) : null;
@@ -38,20 +31,10 @@ record EffectsContract(AttemptRules rules, Guesses guesses, boolean watchesWrite
         }
     }
 
-    static EffectsContract of(IdempotentMethod method, OperationPolicy policy, Collaborators shared) {
-        DoubtResolver resolver = shared.beans().getBean(DoubtResolver.class);
-        AttemptRules rules = policy.compat().writes().attemptRules();
-        return switch (policy.effects()) {
-            case DATABASE -> new EffectsContract(rules, null, true, resolver);
-            // The watch shows whether a rollback of the caller's transaction would lose rows of this method.
-            case EXTERNAL -> new EffectsContract(rules, null, obstacle(method, shared) == null, resolver);
-            case UNDECLARED -> guessed(method, policy, shared, resolver);
-        };
-    }
-
-    /** Returns whether a listener's exception is about its message, and so is no sign of an outage. */
-    boolean isRefusal(Throwable failure) {
-        return guesses == null ? failure instanceof RejectedException : guesses.isRefusal(failure);
+    /** For an "external" method, the watch shows whether a rollback of the caller's transaction would lose its rows. */
+    static EffectsContract of(IdempotentMethod method, Collaborators shared) {
+        return new EffectsContract(method.effects() == DeclaredEffects.DATABASE || obstacle(method, shared) == null,
+                shared.beans().getBean(DoubtResolver.class));
     }
 
     private static void checkMark(IdempotentMethod method, Collaborators shared) {
@@ -64,21 +47,6 @@ record EffectsContract(AttemptRules rules, Guesses guesses, boolean watchesWrite
             throw new IllegalArgumentException("it has marksEffectStart, but its writes before the mark cannot be "
                     + "watched: " + obstacle + ". Change that, or remove marksEffectStart");
         }
-    }
-
-    private static EffectsContract guessed(IdempotentMethod method, OperationPolicy policy, Collaborators shared,
-            DoubtResolver resolver) {
-        WriteWatching writes = policy.compat().writes();
-        boolean onlyRows = writes.assumesOnlyRows(method.operation(), policy::requested);
-        return new EffectsContract(writes.attemptRules(), new GuessedRules(method.operation(), onlyRows),
-                onlyRows && List.of("execute", "atomic").contains(method.mode()) && seesAllWrites(method, shared),
-                resolver);
-    }
-
-    private static boolean seesAllWrites(IdempotentMethod method, Collaborators shared) {
-        R2dbcWatcher r2dbc = shared.beans().getBean(R2dbcWatcher.class);
-        return ReturnTypes.returnsMono(method.method()) ? r2dbc.isComplete()
-                : !method.returnsFuture() && !r2dbc.hasFactories() && shared.dataSources().isComplete();
     }
 
     private static String obstacle(IdempotentMethod method, Collaborators shared) {

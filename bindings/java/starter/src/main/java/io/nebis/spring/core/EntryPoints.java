@@ -2,7 +2,6 @@
 package io.nebis.spring.core;
 
 import io.nebis.spring.dubbo.DubboMethod;
-import io.nebis.spring.effects.DeclaredEffects;
 import io.nebis.spring.grpc.GrpcMethod;
 import io.nebis.spring.method.IdempotentMethod;
 import io.nebis.spring.method.MethodKind;
@@ -24,10 +23,6 @@ final class EntryPoints {
             EntryPoint unary = GrpcMethod.of(method.method(), method.targetClass());
             if (method.isStep()) {
                 throw new IllegalArgumentException("a step must return its value; remove its StreamObserver");
-            }
-            if (method.effects() == DeclaredEffects.UNDECLARED) {
-                throw new IllegalArgumentException("a gRPC method must say what it changes; set effects = \"database\" "
-                        + "or \"external\"");
             }
             return unary;
         }

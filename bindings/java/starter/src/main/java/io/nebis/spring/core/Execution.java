@@ -34,9 +34,6 @@ public interface Execution {
     /** Runs {@link #proceed} and finishes the call with its value or exception; for a future, when it completes. */
     Object proceedAndFinish() throws Throwable;
 
-    /** Encodes the method's value; for a future, pass its content. A value that cannot be encoded is not stored. */
-    Result success(Object value);
-
     /** Describes the method's value. */
     AttemptEnd returned(Object value);
 

@@ -10,7 +10,6 @@ import io.nebis.spring.OutcomeUnknownException;
 import io.nebis.spring.RejectedException;
 import io.nebis.spring.RepeatSubmitException;
 import io.nebis.spring.json.Supertypes;
-import io.nebis.spring.rules.AttemptRules;
 import io.nebis.spring.rules.Facts.Declaration;
 import io.nebis.spring.sql.SqlErrors;
 import io.nebis.spring.support.Causes;
@@ -57,20 +56,15 @@ final class FailureClassifier {
     }
 
     private final IdempotentExceptionClassifier bean;
-    private final AttemptRules rules;
     private final Set<String> retryable;
     private final Set<String> refusals;
     private final Set<String> unknown;
-    private final boolean declared;
     private final String plugin;
     private final Declaration retryByList;
     private final Declaration retryByClassifier;
 
-    FailureClassifier(NativeOperation operation, OperationPolicy policy, AttemptRules rules,
-            IdempotentExceptionClassifier bean) {
-        this.rules = rules;
+    FailureClassifier(NativeOperation operation, OperationPolicy policy, IdempotentExceptionClassifier bean) {
         this.bean = bean;
-        declared = policy.effects().isDeclared();
         retryable = names(operation, LIST);
         refusals = names(operation, "final-exceptions");
         unknown = names(operation, "unknown-exceptions");
@@ -109,30 +103,24 @@ final class FailureClassifier {
         Declaration byType = nested ? Declaration.NONE : declarationOf(ofOwnType(failure), Declaration.RETRY);
         Declaration byCode = byType != Declaration.NONE || bean == null ? byType
                 : declarationOf(askBean(failure), retryByClassifier);
-        if (rules.follows(byCode)) {
+        if (byCode.decides()) {
             return new Choice(byCode, false);
         }
         Declaration byList = isListed(failure, unknown) ? Declaration.UNKNOWN
                 : isListed(failure, refusals) ? Declaration.REFUSAL
                 : isListed(failure, retryable) ? retryByList : Declaration.NONE;
-        // The engine asks a plug-in first in any case. A declared method's rules apply if that has no opinion.
-        boolean isLeftToEngine = !rules.follows(byList) && !declared && (!plugin.isEmpty() || failure instanceof Error);
-        return new Choice(isLeftToEngine ? Declaration.LEFT_TO_ENGINE : byList, true);
+        // The engine asks a plug-in first in any case. The rules apply if that has no opinion.
+        return new Choice(byList, true);
     }
 
     boolean isFinal(Throwable failure) {
         return isListed(failure, refusals);
     }
 
-    boolean isRetry(Choice choice) {
-        return rules.follows(choice.declaration())
-                && (choice.declaration() == Declaration.RETRY || choice.declaration() == Declaration.GENERAL_RETRY);
-    }
-
     /** Returns the flags of a {@link Result} with which the engine ignores what these rules ignore. */
     int engineFlags() {
-        return (rules.follows(retryByList) ? 0 : Result.IGNORE_RETRYABLE_LIST)
-                | (rules.follows(retryByClassifier) ? 0 : Result.IGNORE_CLASSIFIER_RETRY);
+        return (retryByList.decides() ? 0 : Result.IGNORE_RETRYABLE_LIST)
+                | (retryByClassifier.decides() ? 0 : Result.IGNORE_CLASSIFIER_RETRY);
     }
 
     /** Returns the general settings that would free a key after an effect, each as an operation would have it. */

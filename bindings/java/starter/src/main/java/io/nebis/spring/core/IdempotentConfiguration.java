@@ -64,14 +64,14 @@ public class IdempotentConfiguration {
 
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    static DataSourceWatcher nebisDataSourceWatcher(ConfigurableListableBeanFactory beans, Environment environment) {
-        return new DataSourceWatcher(beans, environment);
+    static DataSourceWatcher nebisDataSourceWatcher(ConfigurableListableBeanFactory beans) {
+        return new DataSourceWatcher(beans);
     }
 
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    static R2dbcWatcher nebisR2dbcWatcher(ConfigurableListableBeanFactory beans, Environment environment) {
-        return new R2dbcWatcher(beans, environment);
+    static R2dbcWatcher nebisR2dbcWatcher(ConfigurableListableBeanFactory beans) {
+        return new R2dbcWatcher(beans);
     }
 
     @Bean

@@ -71,7 +71,7 @@ final class IdempotentPostProcessor implements SmartInstantiationAwareBeanPostPr
                             + "BeanPostProcessor needs it; inject it there with @Lazy", null);
                 }
                 methods.noteBean(type, name);
-                methods.register(method, type);
+                methods.registerAtStart(method, type);
             }
         }
         methods.started(Arrays.stream(beans.getSingletonNames()).map(beans::getSingleton)

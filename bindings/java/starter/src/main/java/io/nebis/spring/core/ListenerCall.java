@@ -39,11 +39,6 @@ final class ListenerCall implements Delivery.Call {
     }
 
     @Override
-    public boolean isRefusal(Throwable failure) {
-        return method.contract().isRefusal(failure);
-    }
-
-    @Override
     public boolean isTemporary(Throwable failure) {
         return FailureClassifier.isTemporary(failure);
     }

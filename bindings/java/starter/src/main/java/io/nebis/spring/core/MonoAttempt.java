@@ -84,11 +84,9 @@ final class MonoAttempt implements AttemptContext, ReactiveAttempt {
         Mono<Object> cancelled = Mono.fromFuture(subscription.cancelled(), true)
                 .then(Mono.error(() -> new OutcomeUnknownException("the caller cancelled its transaction")));
         Mono<Object> work = Mono.defer(this::proceed);
-        // An undeclared method is watched with its aspects, and a declared one only in the inner advice.
-        Context context = subscription.context().put(IdempotentContext.class, this);
         ReactiveTransactions.isActive().flatMap(joined -> joined ? Mono.firstWithSignal(cancelled, work) : work)
                 .singleOptional().subscribe(value -> end(value.orElse(null), null), failure -> end(null, failure), null,
-                        method.effects().isDeclared() ? context : context.put(ReactiveEffects.class, effects));
+                        subscription.context().put(IdempotentContext.class, this));
     }
 
     @Override
@@ -194,8 +192,7 @@ final class MonoAttempt implements AttemptContext, ReactiveAttempt {
     }
 
     private boolean isIndependentOfCaller(boolean maySucceed) {
-        boolean hasNoOpenWrite =
-                method.effects().isDeclared() && method.contract().watchesWrites() && !effects.hasOpenWrites();
+        boolean hasNoOpenWrite = method.contract().watchesWrites() && !effects.hasOpenWrites();
         boolean dependsOnRollback = maySucceed && effects.writes() != Writes.COMMITTED;
         if (!AttemptRules.waitsForCaller(!hasNoOpenWrite, dependsOnRollback, method.needsAcceptance())) {
             transaction = CompletableFuture.completedFuture(Ending.COMMITTED);
@@ -252,8 +249,8 @@ final class MonoAttempt implements AttemptContext, ReactiveAttempt {
                     Result.failed(Certainty.UNKNOWN, "advice has cancelled the Mono"));
         }
         boolean succeedsWithoutWrites = failure == null && effects.writes() == Writes.NONE && results.maySucceed(value);
-        TransactionEnd end = AttemptRules.transactionEnd(transaction.getNow(Ending.UNDECIDED),
-                ownsTransaction && method.effects().isDeclared(), succeedsWithoutWrites);
+        TransactionEnd end = AttemptRules.transactionEnd(transaction.getNow(Ending.UNDECIDED), ownsTransaction,
+                succeedsWithoutWrites);
         boolean isUndone = end.keepsValue() && (!subscribed || effects.savepointRollbacks() != savepointRollbacks);
         return (failure != null ? results.ofFailure(failure) : results.ofValue(value, success.get()))
                 .after(isUndone ? TransactionEnd.ROLLED_BACK : end);

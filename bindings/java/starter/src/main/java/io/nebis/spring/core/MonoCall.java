@@ -6,7 +6,6 @@ import io.nebis.jni.AsyncCall;
 import io.nebis.jni.NativeCall;
 import io.nebis.jni.Outcome;
 import io.nebis.spring.IdempotentContext;
-import io.nebis.spring.NotExecutedException;
 import io.nebis.spring.caller.ReactiveCaller;
 import io.nebis.spring.effects.Effects;
 import io.nebis.spring.reactive.ContextCallers;
@@ -172,10 +171,7 @@ final class MonoCall {
                         () -> caller.call(() -> advice.check(invocation.target(), Mono::empty)),
                         target -> Mono.defer(() -> {
                             passed.set(true);
-                            return advice.showsResult()
-                                    ? AuthorizedMonoAdvice.asMono(() -> method.answers().preview(call, invocation))
-                                    : Mono.error(new NotExecutedException(
-                                            "the call is a duplicate, and gets the stored response"));
+                            return AuthorizedMonoAdvice.asMono(() -> method.answers().preview(call, invocation));
                         }))
                 .onErrorComplete(failure -> passed.get()).singleOptional()
                 .flatMap(refusal -> passed.get() || refusal.orElse(null) == AdviceChain.PASSED ? replay

@@ -3,8 +3,8 @@ package io.nebis.spring.core;
 
 import io.nebis.spring.Idempotent;
 import io.nebis.spring.IdempotentStep;
+import io.nebis.spring.boot.DefaultsCheck;
 import io.nebis.spring.checks.EntryPointChecks;
-import io.nebis.spring.compat.Compatibility;
 import io.nebis.spring.effects.DeclaredEffects;
 import io.nebis.spring.steps.Step;
 import java.lang.reflect.Method;
@@ -27,7 +27,7 @@ final class OperationPolicy {
 
     private static final String EFFECTS = "effects";
     /** The engine gives a step these settings of its request. */
-    private static final List<String> INHERITED = List.of("defaults", "datasource-name", "table-name", "shards");
+    private static final List<String> INHERITED = List.of("datasource-name", "table-name", "shards");
     private static final int LONGEST_NAME = 64;
     /** It follows the retention. The engine accepts no less. */
     private static final int MIN_UNKNOWN_RETENTION_MILLIS = 20;
@@ -38,7 +38,6 @@ final class OperationPolicy {
     private final OperationPolicy parent;
     private final List<String> steps;
     private final boolean hasWindow;
-    private final Compatibility compat;
     private final DeclaredEffects effects;
     private final Map<String, String> annotated = new LinkedHashMap<>();
 
@@ -78,6 +77,9 @@ final class OperationPolicy {
             }
             put(parts[0].strip(), parts[1].strip());
         }
+        if (annotated.containsKey(DefaultsCheck.SETTING)) {
+            DefaultsCheck.ofAnnotation(name, annotated.get(DefaultsCheck.SETTING));
+        }
         for (String field : annotation.businessFields()) {
             String[] parts = field.split("=", 2);
             if (parts.length < 2 || parts[1].isBlank()) {
@@ -87,9 +89,8 @@ final class OperationPolicy {
             put(BusinessFields.PREFIX + parts[0].strip(), parts[1].strip());
         }
         hasWindow = !annotation.window().isEmpty();
-        effects = steps.isEmpty() ? chooseEffects() : effectsOfSteps();
-        compat = Compatibility.of(requested("defaults"), effects, inGeneral("request-hash-scheme"));
-        if (!steps.isEmpty() && compat.writes().freesFailuresWithoutEffect()) {
+        effects = steps.isEmpty() ? chooseEffects(method) : effectsOfSteps();
+        if (!steps.isEmpty()) {
             allowCorrectedRequests();
         }
         if (parent != null) {
@@ -177,17 +178,8 @@ final class OperationPolicy {
         return hasWindow;
     }
 
-    Compatibility compat() {
-        return compat;
-    }
-
     DeclaredEffects effects() {
         return effects;
-    }
-
-    /** Returns whether nothing but guessing would tell what the method's failures mean. */
-    boolean needsEffects() {
-        return !effects.isDeclared() && !hasWindow && requested("mode") == null;
     }
 
     boolean namesBean(String key, String value) {
@@ -224,43 +216,76 @@ final class OperationPolicy {
         return List.copyOf(all.values());
     }
 
-    /** Also sets what follows from the effects. A general setting yields to the method's own mode. */
-    private DeclaredEffects chooseEffects() {
+    /** Also sets what follows from the effects. */
+    private DeclaredEffects chooseEffects(Method method) {
         if (isLookup()) {
             annotated.putIfAbsent("mode", "execute");
             return DeclaredEffects.EXTERNAL; // every value is stored, and the engine decides about failures
         }
-        DeclaredEffects chosen = DeclaredEffects.parse(requested(EFFECTS));
-        String mode = Objects.toString(requested("mode"), "").strip().toLowerCase(Locale.ROOT);
-        boolean contradicts = switch (chosen) {
-            case DATABASE -> mode.equals("mark") || isOwn("mode") && !isOwn(EFFECTS) && !mode.equals("atomic");
-            case EXTERNAL -> isOwn("mode") && List.of("atomic", "hooked").contains(mode);
-            case UNDECLARED -> false;
-        };
-        if (contradicts) {
-            return yieldTo("the mode " + mode);
-        }
-        if (!chosen.isDeclared()) {
-            return chosen;
-        }
         if (isOwn("unlisted")) {
-            return yieldTo("unlisted");
+            throw new IllegalArgumentException("it sets unlisted, but its effects decide what an unlisted exception "
+                    + "means; remove unlisted, set effects = \"database\" or \"external\", and list the exceptions "
+                    + "that differ in retryableExceptions or finalExceptions");
         }
-        if (chosen == DeclaredEffects.DATABASE) {
-            allowCorrectedRequests();
-            return chosen;
-        }
-        if (isOwn("claim") && "inside".equalsIgnoreCase(requested("claim"))) {
-            return yieldTo("claim: inside");
-        }
-        if (!isOwn("mode") && !mode.equals("mark")) {
+        DeclaredEffects chosen = requested(EFFECTS) == null ? impliedEffects(method) : requestedEffects();
+        if (chosen == DeclaredEffects.EXTERNAL && !isOwn("mode") && !mode().equals("mark")) {
             annotated.put("mode", "execute");
         }
         // The failed repeat of an unknown attempt does not show that the first one had no effect.
-        if (parent == null && !"retry".equalsIgnoreCase(requested("on-unknown"))) {
+        if (chosen == DeclaredEffects.DATABASE
+                || parent == null && !"retry".equalsIgnoreCase(requested("on-unknown"))) {
             allowCorrectedRequests();
         }
         return chosen;
+    }
+
+    /** For a method without {@code effects}, whose mode, claim or window may say as much. */
+    private DeclaredEffects impliedEffects(Method method) {
+        if (commitsWithRows() || claimsInside() && !isOwn("mode")) {
+            return DeclaredEffects.DATABASE;
+        }
+        if (!mode().isEmpty() || hasWindow) {
+            return DeclaredEffects.EXTERNAL;
+        }
+        if (parent != null) {
+            throw new IllegalArgumentException("a step says what it changes; set effects = \"database\" if that is "
+                    + "only rows, and otherwise effects = \"external\"");
+        }
+        throw new MissingEffectsException(List.of(method));
+    }
+
+    /** The general {@code effects} yields to a mode or claim that contradicts it. */
+    private DeclaredEffects requestedEffects() {
+        if (DeclaredEffects.parse(requested(EFFECTS)) == DeclaredEffects.DATABASE) {
+            boolean executes = isOwn("mode") && mode().equals("execute") && !isOwn(EFFECTS);
+            return executes || mode().equals("mark") ? yieldTo("the mode " + mode(), DeclaredEffects.EXTERNAL)
+                    : DeclaredEffects.DATABASE;
+        }
+        if (isOwn("mode") && commitsWithRows()) {
+            return yieldTo("the mode " + mode(), DeclaredEffects.DATABASE);
+        }
+        return claimsInside() ? yieldTo("claim: inside", DeclaredEffects.DATABASE) : DeclaredEffects.EXTERNAL;
+    }
+
+    private DeclaredEffects yieldTo(String setting, DeclaredEffects implied) {
+        if (isOwn(EFFECTS)) {
+            throw new IllegalArgumentException("effects = \"" + requested(EFFECTS) + "\" contradicts " + setting
+                    + "; remove the latter");
+        }
+        return implied;
+    }
+
+    /** Returns the requested mode, or an empty text. */
+    private String mode() {
+        return Objects.toString(requested("mode"), "").strip().toLowerCase(Locale.ROOT);
+    }
+
+    private boolean commitsWithRows() {
+        return mode().equals("atomic") || mode().equals("hooked");
+    }
+
+    private boolean claimsInside() {
+        return isOwn("claim") && "inside".equalsIgnoreCase(requested("claim"));
     }
 
     /** A request that had no effect leaves its key free for a corrected one. */
@@ -278,14 +303,6 @@ final class OperationPolicy {
         }
         annotated.putIfAbsent("mode", "execute");
         return DeclaredEffects.EXTERNAL;
-    }
-
-    private DeclaredEffects yieldTo(String setting) {
-        if (isOwn(EFFECTS)) {
-            throw new IllegalArgumentException("effects = \"" + requested(EFFECTS) + "\" contradicts " + setting
-                    + "; remove the latter");
-        }
-        return DeclaredEffects.UNDECLARED;
     }
 
     /** Several requests may share a step, and each may list only some of the steps that it undoes. */

@@ -20,7 +20,6 @@ final class OutsideEffects implements CallingAttempt, AttemptsBeforeEffect.Attem
     private final ProtectedMethod method;
     private final AttemptWrites writes;
     private final AtomicReference<Start> start;
-    private volatile boolean callSucceeded;
     private volatile Object caller;
 
     OutsideEffects(ProtectedMethod method, AttemptWrites writes) {
@@ -87,10 +86,6 @@ final class OutsideEffects implements CallingAttempt, AttemptsBeforeEffect.Attem
         return start.compareAndExchange(Start.PENDING, Start.RULED_OUT) != Start.STARTED;
     }
 
-    boolean hasSuccessfulCall() {
-        return callSucceeded;
-    }
-
     @Override
     public void beforeKeyedCall(String destination) {
         beforeKeyedCall(destination, false);
@@ -105,19 +100,9 @@ final class OutsideEffects implements CallingAttempt, AttemptsBeforeEffect.Attem
                     + destination + ", which a rollback does not undo. Move the call into an @IdempotentStep with "
                     + "effects = \"external\", or give this method those effects. If the call changes nothing, send it "
                     + "with the header OutgoingCalls.READ.";
-            if (method.compat().rules().callsOutsideSteps().stops(method.operation(), problem)) {
-                LOG.warn("The call was not sent: " + problem); // a fallback may hide the exception
-                throw new IllegalStateException(problem); // Nebis' own exceptions would ask the client to retry
-            }
+            LOG.warn("The call was not sent: " + problem); // a fallback may hide the exception
+            throw new IllegalStateException(problem); // Nebis' own exceptions would ask the client to retry
         }
         markStart();
-    }
-
-    @Override
-    public void keyedCallSucceeded() {
-        callSucceeded = true;
-        if (caller instanceof CallingAttempt outer) {
-            outer.keyedCallSucceeded();
-        }
     }
 }

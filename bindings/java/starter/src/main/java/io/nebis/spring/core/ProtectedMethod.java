@@ -18,7 +18,6 @@ import io.nebis.spring.checks.EntryPointChecks;
 import io.nebis.spring.checks.StartupChecks;
 import io.nebis.spring.checks.StepChecks;
 import io.nebis.spring.checks.SuspendChecks;
-import io.nebis.spring.compat.Compatibility;
 import io.nebis.spring.effects.ConnectionProbe;
 import io.nebis.spring.effects.DeclaredEffects;
 import io.nebis.spring.listener.Delivery;
@@ -98,7 +97,7 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
         policy = new OperationPolicy(annotation, method, targetClass, shared.settings(),
                 shared.beans()::resolveEmbeddedValue, request == null ? null : request.policy);
         entryPoint = EntryPoints.of(this);
-        StepChecks.check(this, request, shared.beans());
+        StepChecks.check(this, shared.beans());
         EffectsContract.check(this, shared);
         successRule = new SuccessRule(this, policy, shared.beans());
         strategies = shared.strategies().toArray(TransactionStrategy[]::new);
@@ -109,9 +108,8 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
         plan = Arrays.stream(strategies).map(strategy -> strategy.plan(this)).filter(Objects::nonNull).findFirst()
                 .orElse(NO_TRANSACTION);
         if (!annotation.commitsIn().isEmpty() && (step != null || !plan.followsCompletion())) {
-            throw new IllegalArgumentException("commitsIn is only for a blocking method with declared effects and "
-                    + "defaults 0.6 or later, which is no step and has none. With effects = \"database\", it must "
-                    + "have no transaction of its own; remove it");
+            throw new IllegalArgumentException("commitsIn is only for a blocking method which is no step and has none. "
+                    + "With effects = \"database\", it must have no transaction of its own; remove it");
         }
 
         List<String> settings = new ArrayList<>(waitsByDefault() ? List.of("duplicate-handler=wait") : List.of());
@@ -119,9 +117,9 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
         settings.addAll(requests.settings());
         operation = register(shared.engine(), settings);
         mode = operation.setting("mode");
-        mayHold = effects() != DeclaredEffects.UNDECLARED && !"retry".equals(requestedSetting("on-unknown"));
-        stored = new StoredValues(this, policy, shared.valueJson());
-        contract = EffectsContract.of(this, policy, shared);
+        mayHold = !"retry".equals(requestedSetting("on-unknown"));
+        stored = new StoredValues(this, shared.valueJson());
+        contract = EffectsContract.of(this, shared);
         replayRules = new ReplayRules(operation, policy, kind,
                 kind != MethodKind.LISTENER && !hasAnnotation("org.springframework.context.event.EventListener"));
         visitors = new VisitorWindows(operation, policy, shared.engine());
@@ -135,9 +133,8 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
         EntryPointChecks.check(this, requests.hasNamedKey());
         plan.registered(operation);
 
-        exceptions = new ExceptionCodec(shared.valueJson(), targetClass.getClassLoader(),
-                compat().replays().storesOldFormat(), step != null);
-        classifier = new FailureClassifier(operation, policy, contract.rules(),
+        exceptions = new ExceptionCodec(shared.valueJson(), targetClass.getClassLoader(), step != null);
+        classifier = new FailureClassifier(operation, policy,
                 shared.extension(policy, "exception-classifier", IdempotentExceptionClassifier.class));
         bugs = new Bugs(this, shared.beans());
         secondCalls = new SecondCalls(this);
@@ -148,8 +145,7 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
             resolver.serve(this);
         }
         listener = kind != MethodKind.LISTENER ? null : new ListenerMethod(method, targetClass, operation,
-                compat().replays().handlesListenerFailures(), requests.usesMessageIds(), requests.hasOwnKey(),
-                annotation.shared(), policy.hasWindow());
+                requests.usesMessageIds(), requests.hasOwnKey(), annotation.shared(), policy.hasWindow());
         if (listener != null) {
             shared.beans().getBeanProvider(Subscriptions.class).ifAvailable(all -> all.add(listener));
         }
@@ -281,7 +277,7 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
 
     @Override
     public boolean needsAcceptance() {
-        return !steps().isEmpty() && compat().rules().steps().isEnforced();
+        return !steps().isEmpty();
     }
 
     Optional<Step> step() {
@@ -323,14 +319,9 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
     /** The proxy is complete only after start-up. */
     AdviceChain advice(Invocation invocation) {
         if (advice == null) {
-            advice = new AdviceChain(invocation.target(), targetClass, compat().replays());
+            advice = new AdviceChain(invocation.target(), targetClass);
         }
         return advice;
-    }
-
-    @Override
-    public Compatibility compat() {
-        return policy.compat();
     }
 
     boolean hasWindow() {
@@ -347,11 +338,6 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
 
     SuccessRule successRule() {
         return successRule;
-    }
-
-    @Override
-    public boolean needsEffects() {
-        return policy.needsEffects();
     }
 
     TransactionPlan plan() {
@@ -381,11 +367,6 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
     @Override
     public BodyUse bodyUse() {
         return requests.bodyUse();
-    }
-
-    @Override
-    public boolean usesDeclaredRepeatRules() {
-        return compat().replays().usesDeclaredRepeatRules();
     }
 
     @Override

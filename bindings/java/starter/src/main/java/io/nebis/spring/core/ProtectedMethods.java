@@ -10,6 +10,7 @@ import io.nebis.spring.steps.Step;
 import io.nebis.spring.web.ProtectedHandler;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -31,6 +32,7 @@ final class ProtectedMethods {
     private final Map<MethodClassKey, AdvisedMethod> methods = new ConcurrentHashMap<>();
     private final Map<String, ProtectedMethod> byName = new ConcurrentHashMap<>();
     private final Map<Class<?>, Set<String>> beanNames = new ConcurrentHashMap<>();
+    private final List<Method> withoutEffects = new ArrayList<>();
     private final CrashHooks crashHooks;
     private final UnprotectedCalls unprotected;
     private volatile Boolean enabled;
@@ -80,8 +82,17 @@ final class ProtectedMethods {
         return method;
     }
 
+    /** Leaves it to {@link #started} to report all methods without effects in one error. */
+    void registerAtStart(Method method, Class<?> targetClass) {
+        try {
+            register(method, targetClass);
+        } catch (MissingEffectsException missing) {
+            withoutEffects.add(method);
+        }
+    }
+
     /** It holds no lock, because it creates beans. The engine accepts a repeated registration. */
-    AdvisedMethod register(Method method, Class<?> targetClass) {
+    private AdvisedMethod register(Method method, Class<?> targetClass) {
         MethodClassKey key = new MethodClassKey(method, targetClass);
         if (!methods.containsKey(key)) {
             IdempotentStep step = Step.annotationOf(method);
@@ -124,6 +135,9 @@ final class ProtectedMethods {
 
     /** Start-up has registered all the methods that it can find. A test's mock of an interface may hide others. */
     void started(boolean hasMocks) {
+        if (!withoutEffects.isEmpty()) {
+            throw new MissingEffectsException(withoutEffects);
+        }
         registerSteps();
         if (!hasMocks) {
             StepNames.check(all(), beans);
@@ -180,13 +194,9 @@ final class ProtectedMethods {
             throw new IllegalArgumentException(StartupChecks.describe(other.method()) + " also has the operation '"
                     + method.name() + "'; give each step its own name");
         }
-        String problem = other.targetClass().getName() + "." + other.method().getName() + "() also has the bizType '"
-                + method.name() + "', so one would get the other's value and not run; give each its own bizType, or "
-                + "set shared = true on both";
-        if (method.compat().rules().sharedOperation().isEnforced()) {
-            throw new IllegalArgumentException(problem);
-        }
-        method.compat().rules().sharedOperation().report(method.operation(),
-                StartupChecks.describe(method.method()) + ": " + problem);
+        throw new IllegalArgumentException(other.targetClass().getName() + "." + other.method().getName()
+                + "() also has the bizType '" + method.name() + "', so one would get the other's value and not run. If "
+                + "they do the same work, set shared = true on both. Otherwise rename one. If it already has records, "
+                + "add settings = \"previous-names=" + method.name() + "\" to it, or their retries run again");
     }
 }

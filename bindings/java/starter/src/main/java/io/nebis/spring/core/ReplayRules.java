@@ -8,7 +8,6 @@ import io.nebis.jni.NativeRules;
 import io.nebis.jni.Response;
 import io.nebis.jni.Status;
 import io.nebis.spring.RepeatSubmitException;
-import io.nebis.spring.compat.SafetyRules;
 import io.nebis.spring.method.MethodKind;
 import io.nebis.spring.web.InboundRequest;
 import java.nio.charset.StandardCharsets;
@@ -34,8 +33,6 @@ final class ReplayRules {
     private static final String UNUSED_KEY = "Nebis-Unused-Key";
     private static final Pattern KEY_HEADER = Pattern.compile("(?i).*idempoten\\w*([-_](key|token|id))?");
     private static final long UNKNOWN_SERIES = 0;
-    private static final String LATE_REPEAT =
-            "a window has replayed a success after more than five seconds, although it may have been undone since";
 
     /**
      * A request whose key is its content.
@@ -47,8 +44,8 @@ final class ReplayRules {
 
     private final NativeOperation operation;
     private final boolean reportsLateRepeats;
-    /** Null unless the method has a window whose repeats are checked. */
-    private final SafetyRules.Rule lateWindowRepeats;
+    /** The method has a window whose repeats are checked. */
+    private final boolean checksWindow;
     private final boolean followsSeries;
     private final String duplicateMessage;
     private final AtomicBoolean warned = new AtomicBoolean();
@@ -57,13 +54,13 @@ final class ReplayRules {
     ReplayRules(NativeOperation operation, OperationPolicy policy, MethodKind kind, boolean hasWaitingCaller) {
         this.operation = operation;
         boolean checksRepeats = hasWaitingCaller && policy.requested("on-finished") == null;
-        reportsLateRepeats = checksRepeats && !policy.hasWindow() && policy.compat().replays().refusesLateRepeats();
-        lateWindowRepeats = checksRepeats && policy.hasWindow() ? policy.compat().rules().lateWindowRepeats() : null;
+        reportsLateRepeats = checksRepeats && !policy.hasWindow();
+        checksWindow = checksRepeats && policy.hasWindow();
         // Without a window, a service's arguments are its business key, and a job may repeat them in any order.
         boolean orderMatters = policy.hasWindow() || kind == MethodKind.CONTROLLER;
         boolean replays =
                 !"mark".equals(operation.setting("mode")) && "enforce".equals(operation.setting("enforcement"));
-        followsSeries = checksRepeats && policy.compat().replays().usesDeclaredRepeatRules() && orderMatters && replays;
+        followsSeries = checksRepeats && orderMatters && replays;
         duplicateMessage = policy.message("duplicate", "This request was already submitted.", "该请求已经提交过，请勿再次提交。");
     }
 
@@ -112,7 +109,7 @@ final class ReplayRules {
             return null;
         }
         boolean late = NativeRules.isLateRepeat(System.currentTimeMillis() - Long.parseLong(time))
-                && (reportsLateRepeats || limitsWindow(invocation) && lateWindowRepeats.stops(operation, LATE_REPEAT));
+                && (reportsLateRepeats || limitsWindow(invocation));
         boolean undone = arrival != null && mayBeUndone(stored, arrival, arrival.time() - Long.parseLong(time));
         if (undone && arrival.series() != UNKNOWN_SERIES && !explained.getAndSet(true)) {
             LOG.warn("Operation '" + operation.name() + "' refused a repeat, because its caller had sent another "
@@ -124,7 +121,7 @@ final class ReplayRules {
 
     /** A key that the client has chosen shows that a late repeat is a retry. */
     private boolean limitsWindow(Invocation invocation) {
-        return lateWindowRepeats != null && !invocation.built().keyIsHeader();
+        return checksWindow && !invocation.built().keyIsHeader();
     }
 
     private static boolean mayBeUndone(Response stored, Arrival arrival, long millisAfterResponse) {

@@ -11,9 +11,6 @@ import io.nebis.spring.IdempotentInvocation;
 import io.nebis.spring.IdempotentKeyGenerator;
 import io.nebis.spring.caller.CallerScope;
 import io.nebis.spring.caller.Visitor;
-import io.nebis.spring.compat.NoiseNames;
-import io.nebis.spring.compat.RequestIdentity;
-import io.nebis.spring.compat.SafetyRules;
 import io.nebis.spring.json.ArgumentJson;
 import io.nebis.spring.json.ArgumentSubstitutes;
 import io.nebis.spring.key.ArgumentForm;
@@ -23,6 +20,7 @@ import io.nebis.spring.key.HeaderReader;
 import io.nebis.spring.key.KeyNoise;
 import io.nebis.spring.key.KeyParts;
 import io.nebis.spring.key.KeySource;
+import io.nebis.spring.key.NoiseNames;
 import io.nebis.spring.key.ParameterKey;
 import io.nebis.spring.key.Parameters;
 import io.nebis.spring.method.MethodKind;
@@ -34,9 +32,7 @@ import io.nebis.spring.web.BodyUse;
 import io.nebis.spring.web.CurrentRequest;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -65,10 +61,12 @@ final class RequestBuilder {
 
     private static final Log LOG = LogFactory.getLog(RequestBuilder.class);
     private static final byte[] NO_ARGUMENTS = {'{', '}'};
+    /** A method without a scope has had "caller", whatever the login. The scope is a part of each record's key. */
+    private static final String KEEP_RECORDS = "If the method already has records, set scope = \"caller\", which keeps "
+            + "them. With another scope, their retries would run again.";
 
     private final Collaborators shared;
     private final OperationPolicy policy;
-    private final RequestIdentity identity;
     private final ControllerInput input;
     private final boolean returnsNothing;
     private final boolean returnsMono;
@@ -86,8 +84,6 @@ final class RequestBuilder {
     private final KeySource item;
     /** Null unless the method is a step. */
     private final StepArguments stepArguments;
-    /** Problems that later defaults refuse. They are reported once the operation is registered. */
-    private final Map<SafetyRules.Rule, String> unenforced = new LinkedHashMap<>();
     private NativeOperation operation;
     private NoiseNames noiseNames;
     private KeyNoise noise;
@@ -108,7 +104,6 @@ final class RequestBuilder {
         this.kind = kind;
         ownsKeyHeader = kind != MethodKind.SERVICE || method.entryPoint().ownsKeyHeader();
         this.policy = policy;
-        identity = policy.compat().identity();
         returnsMono = ReturnTypes.returnsMono(method.method());
         returnsNothing = ValueCodec.valueType(method.method(), method.targetClass()) == void.class
                 || returnsMono && ValueCodec.storedClass(method.method(), method.targetClass()) == Void.class;
@@ -141,9 +136,7 @@ final class RequestBuilder {
         if (policy.requested("max-request-bytes") == null) {
             settings.add("max-request-bytes=64MiB"); // the application has accepted the arguments already
         }
-        if (identity.hashesSentContent()) {
-            settings.add("request-forms=true");
-        }
+        settings.add("request-forms=true");
         if (ownKey != null) {
             settings.add("own-key=" + ownKey.description());
         }
@@ -174,11 +167,7 @@ final class RequestBuilder {
 
     /** Returns whether a listener's key is the id of its message. A window is meant for equal content. */
     boolean usesMessageIds() {
-        return bare && identity.usesMessageIds() && !policy.hasWindow();
-    }
-
-    private boolean argumentsMissContent() {
-        return input.loadsArguments() || bare && parameters.readsRequest();
+        return bare && !policy.hasWindow();
     }
 
     StepArguments stepArguments() {
@@ -192,12 +181,10 @@ final class RequestBuilder {
     /** Reads the effective settings, and refuses those that this method cannot serve. */
     void registered(NativeOperation registered) {
         operation = registered;
-        unenforced.forEach((rule, problem) -> rule.report(operation, problem));
         noiseNames = new NoiseNames(operation.list("noise"));
         keyParts = new KeyParts(shared.argumentJson(), noiseNames::removeFrom);
-        List<String> pointers = identity.correctsHashes() ? operation.argumentNoise() : List.of();
-        noise = new KeyNoise(pointers.stream().filter(pointer -> !noiseNames.cover(pointer)).toList(), input != null,
-                parameters, shared.argumentJson());
+        noise = new KeyNoise(operation.argumentNoise().stream().filter(pointer -> !noiseNames.cover(pointer)).toList(),
+                input != null, parameters, shared.argumentJson());
         if (isStep) {
             return;
         }
@@ -215,12 +202,11 @@ final class RequestBuilder {
                 && !(operation.setting("key-expression") + operation.setting("key-generator")).isEmpty();
         bare = ownKey == null && !keyInHeader && !engineComputes && operation.setting("key-fields").isEmpty();
         keyIsToken = !operation.setting("key-from-token").isEmpty();
-        if (input != null && seesHttp() && identity.hashesSentContent(returnsMono, argumentsMissContent())) {
+        if (input != null && seesHttp()) {
             bodyUse = parameters.readsRequest() ? BodyUse.STREAM : BodyUse.ARGUMENTS;
         }
         boolean businessKey = !bare && !keyInHeader;
-        scope = new CallerScope(shared.callers(), operation, identity.keepsDeclaredCaller(businessKey, returnsMono),
-                identity.requiresNamedUser(), identity.separatesRpcAccounts(),
+        scope = new CallerScope(shared.callers(), operation,
                 businessKey && returnsNothing && kind != MethodKind.CONTROLLER);
         if (bare) {
             if (parameters.hideInput() && bodyUse == BodyUse.NONE) {
@@ -322,7 +308,7 @@ final class RequestBuilder {
             return;
         }
         request.canonicalArguments(json);
-        String key = hasBusinessKey() && !identity.isSchemePinned() ? messageForm.key(ownKey, invocation) : null;
+        String key = hasBusinessKey() ? messageForm.key(ownKey, invocation) : null;
         if (key != null && !key.equals(keyOfBytes)) {
             request.key(key).previousKey(keyOfBytes);
         }
@@ -361,10 +347,10 @@ final class RequestBuilder {
         return new ExpressionKey(expression, parameters, headers, shared.callers(), shared.expressions());
     }
 
-    /** Under the earlier rules, a body was hashed before the application's advice had decrypted it. */
+    /** An old record may have the hash of the body before the application's advice had decrypted it. */
     private boolean wasRecordedAsSent(Request request) {
         try {
-            return "true".equals(operation.setting("check-previous-keys")) && operation.isRepeat(request);
+            return operation.isRepeat(request);
         } catch (NativeException e) {
             if (e.status() == Status.UNAVAILABLE && "deny".equals(operation.setting("on-store-failure"))) {
                 throw Problems.storeUnavailable(e);
@@ -400,7 +386,7 @@ final class RequestBuilder {
         request.arguments(json);
         if (received != null) {
             request.received(received, input.loadsArguments());
-        } else if (hashChanged(arguments) && identity.correctsHashes()) {
+        } else if (hashChanged(arguments)) {
             request.received(new Request().arguments(json), true);
         }
         return received == null ? null : invocation.exchange().receivedAfterAdvice(otherInput);
@@ -428,24 +414,17 @@ final class RequestBuilder {
                 || policy.requested("scope") != null || !shared.callers().hasUsers()) {
             return;
         }
-        String problem = "its key comes from its arguments, and a user and a job could each run it once; set scope = "
-                + "\"public\" to run it once for all, \"tenant\" for each tenant, or \"caller\" for each user";
-        refuseOrWarn(policy.compat().rules().businessKeyScope(), problem);
+        throw new IllegalArgumentException("its key comes from its arguments, and a user and a job could each run it "
+                + "once. " + KEEP_RECORDS + " A new method can have scope = \"public\" to run it once for all, "
+                + "\"tenant\" for each tenant, or \"caller\" for each user");
     }
 
     private void checkCallerIsVisible() {
         if (webFlux && !returnsMono && policy.requested("scope") == null) {
-            refuseOrWarn(policy.compat().rules().visibleCaller(),
-                    "it cannot see the caller in the Reactor context, so users could share its keys; return a "
-                    + "Mono, or put the user into the key and set scope = \"public\"");
+            throw new IllegalArgumentException("it cannot see the caller in the Reactor context, so users could share "
+                    + "its keys. " + KEEP_RECORDS + " A new method should return a Mono, or put the user into the key "
+                    + "and set scope = \"public\"");
         }
-    }
-
-    private void refuseOrWarn(SafetyRules.Rule rule, String problem) {
-        if (rule.isEnforced()) {
-            throw new IllegalArgumentException(problem);
-        }
-        unenforced.put(rule, problem);
     }
 
     private static IdempotentException misconfigured(IdempotentInvocation invocation, String what, Exception cause) {

@@ -35,7 +35,7 @@ final class RunningAttempt implements Execution, AttemptContext {
     private static final String ATTRIBUTE = RunningAttempt.class.getName();
     /** Stands for a controller's response until Spring has rendered it. */
     private static final AttemptEnd NOT_RENDERED = new AttemptEnd(new Facts(Facts.Contract.EXTERNAL,
-            Facts.Exit.OTHER_VALUE, Facts.Declaration.NONE, TransactionEnd.COMMITTED, false, null)
+            Facts.Exit.OTHER_VALUE, Facts.Declaration.NONE, TransactionEnd.COMMITTED, false)
             .with(Circumstance.UNEXAMINED_VALUE, true), Result.doneNotStored());
 
     /** Ends the call of a future that is dropped without being completed. Its thread starts with the first future. */
@@ -67,8 +67,7 @@ final class RunningAttempt implements Execution, AttemptContext {
         this.call = call;
         this.invocation = invocation;
         this.inner = inner;
-        effects = method.contract().watchesWrites()
-                ? method.compat().writes().newWatch(method.contract().resolver()) : null;
+        effects = method.contract().watchesWrites() ? new Effects(method.contract().resolver()) : null;
         results = new AttemptResults(method, call, invocation, effects);
         method.secondCalls().started(invocation);
         exchange = inner == null && method.stored().storesResponses() ? invocation.exchange() : null;
@@ -95,10 +94,6 @@ final class RunningAttempt implements Execution, AttemptContext {
     Object run() throws Throwable {
         Object value = null;
         Throwable failure = null;
-        boolean watchesHere = effects != null && method.compat().writes().includesAspects();
-        if (watchesHere) {
-            effects.start();
-        }
         try {
             if (exchange != null) {
                 exchange.capture(method.stored().maxCapturedBytes());
@@ -111,9 +106,6 @@ final class RunningAttempt implements Execution, AttemptContext {
         } catch (Throwable t) {
             failure = t;
         } finally {
-            if (watchesHere) {
-                effects.stop();
-            }
             released.complete(null);
         }
         if (detached) {
@@ -178,8 +170,7 @@ final class RunningAttempt implements Execution, AttemptContext {
     }
 
     /** A record that commits with the method's transaction cannot wait for Spring to render the response. */
-    @Override
-    public Result success(Object value) {
+    private Result success(Object value) {
         if (exchange == null || method.returnsFuture() || method.advice(invocation).mayChangeValue()) {
             return results.success(value);
         }
@@ -238,7 +229,7 @@ final class RunningAttempt implements Execution, AttemptContext {
             return failure(new OutcomeUnknownException("the method's transaction has ended before its reply"));
         }
         return giveUpUnlessStarted() ? results.notStarted(value, null)
-                : results.ofUndoneValue(value, TransactionEnd.ATOMIC_ROLLBACK);
+                : results.ofUndoneValue(value, TransactionEnd.ROLLED_BACK);
     }
 
     @Override
@@ -389,11 +380,8 @@ final class RunningAttempt implements Execution, AttemptContext {
             released.join();
             return method.run(invocation, target);
         }
-        boolean watchesHere = effects != null && !method.compat().writes().includesAspects();
-        if (watchesHere) {
+        if (effects != null) {
             effects.start();
-        } else if (effects != null && !effects.watchesThisThread()) {
-            effects.lostSight();
         }
         Object outer = CurrentAttempt.get();
         CurrentAttempt.set(this);
@@ -415,7 +403,7 @@ final class RunningAttempt implements Execution, AttemptContext {
             throw t;
         } finally {
             CurrentAttempt.set(outer);
-            if (watchesHere) {
+            if (effects != null) {
                 effects.stop();
             }
         }

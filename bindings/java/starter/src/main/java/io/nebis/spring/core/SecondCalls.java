@@ -44,7 +44,7 @@ final class SecondCalls {
         First first = otherCall(invocation);
         boolean awaitsCaller = first != null && first.returned() != null && !first.returned().closed().isDone()
                 && !method.returnsFuture();
-        if (awaitsCaller && method.compat().rules().secondCalls().isEnforced()) {
+        if (awaitsCaller) {
             String problem = describe() + " The first stands only if its transaction commits." + REMEDY;
             throw new IdempotentException("misconfigured", problem, 0, null, null);
         }
@@ -72,10 +72,8 @@ final class SecondCalls {
             return;
         }
         String problem = describe() + " The first call's result stands." + REMEDY;
-        if (method.compat().rules().secondCalls().stops(method.operation(), problem)) {
-            LOG.error(problem);
-            throw Problems.duplicate(problem);
-        }
+        LOG.error(problem);
+        throw Problems.duplicate(problem);
     }
 
     private String describe() {

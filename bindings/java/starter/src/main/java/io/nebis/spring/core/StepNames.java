@@ -37,10 +37,9 @@ final class StepNames {
     }
 
     private void checkListed(ProtectedMethod request, String name) {
-        String problem = "it lists the step '" + name + "', but no bean has a method with @IdempotentStep(\"" + name
-                + "\"); annotate that method, or remove the name";
-        if (!hasMethod(name) && request.compat().rules().unprotectableMethods().stops(request.operation(), problem)) {
-            throw StartupChecks.refusal(request.method(), problem, null);
+        if (!hasMethod(name)) {
+            throw StartupChecks.refusal(request.method(), "it lists the step '" + name + "', but no bean has a method "
+                    + "with @IdempotentStep(\"" + name + "\"); annotate that method, or remove the name", null);
         }
     }
 

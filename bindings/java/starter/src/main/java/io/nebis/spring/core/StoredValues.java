@@ -37,21 +37,20 @@ final class StoredValues {
     private final AtomicBoolean warned = new AtomicBoolean();
     private volatile boolean readBack;
 
-    StoredValues(ProtectedMethod owner, OperationPolicy policy, ValueJson json) {
+    StoredValues(ProtectedMethod owner, ValueJson json) {
         method = owner.method();
         NativeOperation operation = owner.operation();
         boolean controller = owner.kind() == MethodKind.CONTROLLER;
-        boolean oldFormat = policy.compat().replays().storesOldFormat();
         storesValues = !"mark".equals(owner.mode()) && !"0".equals(operation.setting("max-response-bytes"));
-        storesResponses = storesValues && controller && owner.requests().seesHttp() && !oldFormat
+        storesResponses = storesValues && controller && owner.requests().seesHttp()
                 && CHECKS_OF_VALUES.stream().noneMatch(owner::hasAnnotation);
-        needsExactReplay = owner.isStep() && policy.compat().rules().steps().isEnforced();
+        needsExactReplay = owner.isStep();
         maxResponseBytes = Math.max(bytes(operation, "max-response-bytes"), bytes(operation, "max-spilled-bytes"));
         maxCapturedBytes = owner.needsAcceptance() ? Integer.MAX_VALUE : maxResponseBytes;
         if (storesValues && !(storesResponses && "execute".equals(owner.mode()))) {
             StartupChecks.checkStorable(method, owner.targetClass(), controller && !storesResponses);
         }
-        codec = new ValueCodec(method, owner.targetClass(), json, oldFormat, maxResponseBytes);
+        codec = new ValueCodec(method, owner.targetClass(), json, maxResponseBytes);
         if (storesValues) {
             operation.declareValues(!codec.isVoid(), new SettledValueCheck(codec));
         }

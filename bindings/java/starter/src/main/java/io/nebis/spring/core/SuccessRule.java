@@ -5,13 +5,10 @@ import io.nebis.jni.Response;
 import io.nebis.spring.checks.ExpressionFit;
 import io.nebis.spring.effects.DeclaredEffects;
 import io.nebis.spring.key.ExpressionContext;
-import io.nebis.spring.key.Parameters;
 import io.nebis.spring.listener.ListenerResults;
 import io.nebis.spring.method.KotlinResults;
-import io.nebis.spring.method.MethodKind;
 import io.nebis.spring.method.ValueCodec;
 import io.nebis.spring.rules.Facts.Exit;
-import io.nebis.spring.web.ControllerExchange;
 import io.nebis.spring.web.HttpValues;
 import java.util.Arrays;
 import java.util.Set;
@@ -24,25 +21,12 @@ import org.springframework.validation.Errors;
 /** Says which values of a {@code "database"} method are successes. A success is final, with or without a write. */
 final class SuccessRule {
     private static final Set<String> NO_VALUE = Set.of("void", "java.lang.Void", "kotlin.Unit");
-    private static final Set<String> OWN_RESPONSE = Set.of("jakarta.servlet.ServletResponse", "java.io.OutputStream",
-            "java.io.Writer", "org.springframework.http.server.reactive.ServerHttpResponse",
-            "org.springframework.web.server.ServerWebExchange");
     private static final Pattern READS_MEMBER = Pattern.compile("#result\\s*(\\??\\.|\\[)");
 
-    /** Which values are successes, unless their status or a form's errors say otherwise. */
-    private enum Successes {
-        /** The method has other effects, or is a step. Its rules do not ask. */
-        NOT_ASKED,
-        /** The application has not said it, so only an empty response is known to be one. */
-        UNDECLARED,
-        /** All for which the expression, if there is one, is not true. */
-        DECLARED
-    }
-
     private final ResolvableType type;
-    private final boolean isController;
-    private final boolean writesOwnResponse;
-    private final Successes successes;
+    /** The method has effects = "database" and is no step. The rules of other methods do not ask for successes. */
+    private final boolean applies;
+    private final boolean needsExpression;
     /** Null unless it fits the method's type. */
     private final FailureExpression expression;
     /** Why the general expression does not apply, or null. */
@@ -53,22 +37,19 @@ final class SuccessRule {
 
     SuccessRule(ProtectedMethod method, OperationPolicy policy, ConfigurableBeanFactory beans) {
         type = ResolvableType.forType(ValueCodec.valueType(method.method(), method.targetClass()));
-        isController = method.kind() == MethodKind.CONTROLLER;
-        writesOwnResponse = isController && new Parameters(method.method()).has(OWN_RESPONSE);
-        boolean applies = policy.effects() == DeclaredEffects.DATABASE && !method.isStep();
+        applies = policy.effects() == DeclaredEffects.DATABASE && !method.isStep();
         boolean isOwn = policy.isOwn(FailureExpression.SETTING);
-        boolean canFailWithoutEffect = policy.compat().writes().freesFailuresWithoutEffect()
-                && (!policy.steps().isEmpty() || method.annotation().marksEffectStart() || method.isStep() && isOwn
-                        || policy.inAnnotation("undoes") != null);
+        boolean canFailWithoutEffect = !policy.steps().isEmpty() || method.annotation().marksEffectStart()
+                || method.isStep() && isOwn || policy.inAnnotation("undoes") != null;
         if (isOwn && !applies && !canFailWithoutEffect) {
-            throw new IllegalArgumentException("failureExpression is only for a method with effects = \"database\" "
-                    + "that is no step, or, with defaults 0.6, a step or a method with steps or marksEffectStart; "
-                    + "remove it, and call markNotExecuted() before you return a failure");
+            throw new IllegalArgumentException("failureExpression is only for a step, or a method with effects = "
+                    + "\"database\", steps or marksEffectStart; remove it, and call markNotExecuted() before you "
+                    + "return a failure");
         }
         String text = applies || canFailWithoutEffect ? policy.requested(FailureExpression.SETTING) : null;
         FailureExpression parsed = text == null || FailureExpression.NONE.equalsIgnoreCase(text.strip()) ? null
                 : new FailureExpression(text, type, policy.name(), ExpressionContext.of(beans));
-        if (parsed != null && policy.compat().rules().unprotectableMethods().isEnforced()) {
+        if (parsed != null) {
             parsed.requireKnownTypes();
         }
         misfit = parsed == null ? null : misfit(parsed.fit(), isOwn);
@@ -79,16 +60,15 @@ final class SuccessRule {
         expression = misfit == null ? parsed : null;
         String example = text != null && parsed == null && !isOwn ? FailureExpression.example(type) : "";
         looksLikeEnvelope = example.contains("#result.");
-        boolean asksStep = policy.isStepWithEffect() && !isOwn && policy.compat().writes().freesFailuresWithoutEffect();
-        envelopeExpression = asksStep ? envelopeExpression(policy, beans) : null;
+        envelopeExpression = policy.isStepWithEffect() && !isOwn ? envelopeExpression(policy, beans) : null;
         boolean hasSetting = text != null && misfit == null;
-        successes = !applies ? Successes.NOT_ASKED
-                : hasSetting || needsNoExpression(method, text != null) ? Successes.DECLARED : Successes.UNDECLARED;
+        boolean isAcknowledgment = ListenerResults.acknowledgment(type.toClass()) != null;
+        needsExpression = applies && !hasSetting && !returnsNothing() && !isAcknowledgment;
     }
 
-    /** Returns whether a success without a visible write would run again. */
+    /** Returns whether the application must still say which values are failures. */
     boolean needsExpression() {
-        return successes == Successes.UNDECLARED && !(isController && returnsNothing() && !writesOwnResponse);
+        return needsExpression;
     }
 
     /** Returns whether only the general "none" makes a success of a value with a code or a success flag. */
@@ -112,39 +92,20 @@ final class SuccessRule {
     }
 
     /** Judges a value before it is rendered. Only its response can still make it a failure. */
-    boolean maySucceed(Object value, Invocation invocation, boolean hasSuccessfulCall) {
-        boolean isKnown = switch (successes) {
-            case NOT_ASKED -> false;
-            case UNDECLARED -> hasSuccessfulCall || isController && isEmpty(value);
-            case DECLARED -> expression == null || !expression.isFailure(value);
-        };
-        return isKnown && !isFailureForEveryone(value, invocation);
+    boolean maySucceed(Object value, Invocation invocation) {
+        return applies && !isFailure(value, invocation);
     }
 
     /** {@code stored} is the rendered response or the encoded value. */
-    Exit exitOf(Object value, Response stored, Invocation invocation, boolean hasSuccessfulCall) {
+    Exit exitOf(Object value, Response stored, Invocation invocation) {
         if (stored.status() >= 400) {
             return stored.status() == 429 || stored.status() == 503 ? Exit.RETRY_STATUS : Exit.ERROR_STATUS;
         }
-        if (isSuccess(value, stored, invocation, hasSuccessfulCall)) {
-            return Exit.SUCCESS;
-        }
-        boolean failed = expression != null && expression.isFailure(value) || isFailureForEveryone(value, invocation);
-        return failed ? Exit.FAILURE_VALUE : Exit.OTHER_VALUE;
+        return isFailure(value, invocation) ? Exit.FAILURE_VALUE : applies ? Exit.SUCCESS : Exit.OTHER_VALUE;
     }
 
-    private boolean isSuccess(Object value, Response stored, Invocation invocation, boolean hasSuccessfulCall) {
-        if (!maySucceed(value, invocation, hasSuccessfulCall)) {
-            return false;
-        }
-        if (successes == Successes.DECLARED || hasSuccessfulCall) {
-            return true;
-        }
-        // Advice may wrap the missing value of a void method, which still has no way to report a failure.
-        boolean isRendered = stored.header(ControllerExchange.STORED_AS_HTTP) != null;
-        boolean isEmpty = isRendered ? stored.body().length == 0 || returnsNothing() && !writesOwnResponse
-                : !writesOwnResponse;
-        return isEmpty && Math.max(stored.status(), statusBeforeRendering(value, invocation)) < 300;
+    private boolean isFailure(Object value, Invocation invocation) {
+        return expression != null && expression.isFailure(value) || isFailureForEveryone(value, invocation);
     }
 
     /** An expression that reads no member, such as {@code #result == null}, fits every type and shows no envelope. */
@@ -167,21 +128,8 @@ final class SuccessRule {
                 : "the declared type does not show what a value contains";
     }
 
-    private boolean needsNoExpression(ProtectedMethod method, boolean hasGeneralSetting) {
-        boolean isListener = method.kind() == MethodKind.LISTENER
-                || method.hasAnnotation("org.springframework.context.event.EventListener");
-        boolean usesNewRule = hasGeneralSetting || method.compat().rules().failureExpression().isEnforced();
-        return returnsNothing() ? isListener || usesNewRule
-                : usesNewRule && ListenerResults.acknowledgment(type.toClass()) != null;
-    }
-
     private boolean returnsNothing() {
         return NO_VALUE.contains(FailureExpression.bodyOf(type).toClass().getName());
-    }
-
-    private boolean isEmpty(Object value) {
-        Object body = HttpValues.bodyOf(value);
-        return returnsNothing() || body == null || "".equals(body);
     }
 
     private static boolean isFailureForEveryone(Object value, Invocation invocation) {

@@ -38,8 +38,8 @@ final class VisitorWindows {
     private static final Log LOG = LogFactory.getLog(VisitorWindows.class);
     private static final String SUFFIX = ".sessions";
     private static final int MAX_NAME_LENGTH = 64;
-    private static final List<String> INHERITED = List.of("defaults", "record-expire-millis",
-            "unknown-retention-millis", "lock-expire-millis", "budget-millis", "wait-millis", "on-store-failure");
+    private static final List<String> INHERITED = List.of("record-expire-millis", "unknown-retention-millis",
+            "lock-expire-millis", "budget-millis", "wait-millis", "on-store-failure");
     /** A session's record has no effect of its own: the request's record decides whether its address may run again. */
     private static final List<String> SETTINGS = List.of("own-key=session", "mode=execute", "scope=public",
             "compare=request", "enforcement=enforce", "duplicate-handler=wait", "on-finished=replay",
@@ -54,11 +54,10 @@ final class VisitorWindows {
 
     VisitorWindows(NativeOperation operation, OperationPolicy policy, NativeEngine engine) {
         this.operation = operation;
-        // Older defaults, and this setting, take the same content from another address for a retry.
+        // This setting takes the same content from another address for a retry.
         boolean ignoresAddress = Objects.toString(policy.inGeneral("http.unbound-names"), "").toLowerCase(Locale.ROOT)
                 .contains("x-forwarded-for");
-        enabled = policy.hasWindow() && policy.compat().identity().separatesVisitors() && !ignoresAddress
-                && "enforce".equals(operation.setting("enforcement"));
+        enabled = policy.hasWindow() && !ignoresAddress && "enforce".equals(operation.setting("enforcement"));
         sessions = SingletonSupplier.of(() -> register(engine, policy));
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.effects;
 
+import io.nebis.jni.NativeEngine;
 import io.nebis.spring.json.Supertypes;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.Proxy;
@@ -12,8 +13,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import javax.sql.DataSource;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
-import org.apache.commons.logging.Log;
-import org.apache.commons.logging.LogFactory;
 import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.aop.scope.ScopedProxyUtils;
@@ -21,17 +20,12 @@ import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.Ordered;
-import org.springframework.core.env.Environment;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 import org.springframework.util.function.SingletonSupplier;
 
-/**
- * Puts a proxy around each DataSource bean, so that {@link Effects} also sees writes outside a transaction. The
- * {@link WatchLevel} says which connections are wrapped.
- */
+/** Puts a proxy around each DataSource bean, so that {@link Effects} also sees writes outside a transaction. */
 public final class DataSourceWatcher implements BeanPostProcessor, Ordered {
-    private static final Log LOG = LogFactory.getLog(DataSourceWatcher.class);
     private static final boolean HAS_TRANSACTIONS = ClassUtils.isPresent(
             "org.springframework.transaction.ConfigurableTransactionManager", DataSourceWatcher.class.getClassLoader());
 
@@ -39,29 +33,24 @@ public final class DataSourceWatcher implements BeanPostProcessor, Ordered {
     private final Set<String> watched = ConcurrentHashMap.newKeySet();
     /** Null outside a crash test. */
     private final ConnectionProbe probe;
-    private final SingletonSupplier<WatchLevel> level;
-    private final SingletonSupplier<Boolean> complete = SingletonSupplier.of(this::checkComplete);
+    private final SingletonSupplier<Boolean> enabled;
 
     /** Creates the post-processor. */
-    public DataSourceWatcher(ConfigurableListableBeanFactory beans, Environment environment) {
+    public DataSourceWatcher(ConfigurableListableBeanFactory beans) {
         this.beans = beans;
         probe = ConnectionProbe.find(beans, ConnectionProbe.class);
-        level = SingletonSupplier.of(() -> WatchLevel.of(beans, environment));
+        enabled = SingletonSupplier.of(() -> hasEngine(beans));
     }
 
-    /** Returns whether every DataSource bean is watched. Otherwise nothing shows that a failed call wrote nothing. */
-    public boolean isComplete() {
-        return complete.obtain();
+    /** Without an engine, methods run unprotected, and nothing needs to be watched. */
+    static boolean hasEngine(ConfigurableListableBeanFactory beans) {
+        return beans.getBeanNamesForType(NativeEngine.class, true, false).length > 0;
     }
 
-    /** Returns why a method that declares its effects cannot have its writes watched, or null. */
+    /** Returns why a blocking method cannot have its writes watched, or null. */
     public String obstacle() {
         if (names().isEmpty()) {
             return "the application has no DataSource bean";
-        }
-        if (level.obtain() != WatchLevel.ALL) {
-            return "the data sources were created before Nebis found the method (let its @Bean method return the "
-                    + "class, or set nebis.idempotent.defaults=0.7)";
         }
         return unwatched().map(name -> "the DataSource '" + name + "' has no proxy, because its class is final or it "
                 + "was created too early or in a parent context").orElse(null);
@@ -78,36 +67,27 @@ public final class DataSourceWatcher implements BeanPostProcessor, Ordered {
         if (HAS_TRANSACTIONS) {
             UnwatchedTransactions.listenTo(bean);
         }
-        if (!(bean instanceof DataSource) || level.obtain() == WatchLevel.NONE && probe == null) {
+        if (!(bean instanceof DataSource) || !enabled.obtain() && probe == null) {
             return bean;
         }
-        boolean watchesAll = level.obtain() == WatchLevel.ALL;
         int modifiers = bean.getClass().getModifiers();
         boolean subclass = Modifier.isPublic(modifiers) && !Proxy.isProxyClass(bean.getClass());
         if (subclass && (Modifier.isFinal(modifiers)
                 || Modifier.isFinal(ReflectionUtils.findMethod(bean.getClass(), "getConnection").getModifiers()))) {
-            if (!watchesAll || !isDeclaredAsInterface(name)) {
+            if (!enabled.obtain() || !isDeclaredAsInterface(name)) {
                 return bean;
             }
             subclass = false;
         }
         ProxyFactory factory = new ProxyFactory(bean);
         factory.setProxyTargetClass(subclass);
-        factory.addAdvice(new Connections(level.obtain(), probe));
+        factory.addAdvice(new Connections(enabled.obtain(), probe));
         Object proxy = factory.getProxy(beans.getBeanClassLoader());
         copyFields(bean, proxy);
-        if (level.obtain() != WatchLevel.NONE) {
+        if (enabled.obtain()) {
             watched.add(name);
         }
         return proxy;
-    }
-
-    private boolean checkComplete() {
-        Optional<String> unwatched = unwatched();
-        unwatched.ifPresent(name -> LOG.warn("Nebis cannot watch the DataSource '" + name + "', so a failed call "
-                + "keeps its key even if it wrote nothing. Set `defaults` as a property and use a class that is not "
-                + "final, or list the business exceptions in retryable-exceptions."));
-        return unwatched.isEmpty();
     }
 
     private List<String> names() {
@@ -143,12 +123,12 @@ public final class DataSourceWatcher implements BeanPostProcessor, Ordered {
     }
 
     private static final class Connections implements MethodInterceptor {
-        private final WatchLevel level;
+        private final boolean watches;
         private final ConnectionProbe probe;
         private volatile boolean poolStarted;
 
-        Connections(WatchLevel level, ConnectionProbe probe) {
-            this.level = level;
+        Connections(boolean watches, ConnectionProbe probe) {
+            this.watches = watches;
             this.probe = probe;
         }
 
@@ -163,10 +143,10 @@ public final class DataSourceWatcher implements BeanPostProcessor, Ordered {
                 copyFields(call.getThis(), ((ProxyMethodInvocation) call).getProxy());
             }
             Class<?> declared = call.getMethod().getReturnType();
-            if (level == WatchLevel.ALL || level == WatchLevel.ATTEMPTS && Effects.current() != null) {
+            if (watches) {
                 return WatchedConnection.wrap(connection, declared, probe);
             }
-            return probe == null ? connection : probe.probe(connection, declared);
+            return probe.probe(connection, declared);
         }
     }
 }

@@ -3,21 +3,17 @@ package io.nebis.spring.effects;
 
 import java.util.Locale;
 
-/** The values of the setting {@code effects}. */
+/** What a method changes: the values of the setting {@code effects}. */
 public enum DeclaredEffects {
-    UNDECLARED, DATABASE, EXTERNAL;
+    DATABASE, EXTERNAL;
 
-    /** Null gives {@link #UNDECLARED}. */
+    /** Throws for any other text. */
     public static DeclaredEffects parse(String text) {
         try {
-            return text == null ? UNDECLARED : valueOf(text.strip().toUpperCase(Locale.ROOT));
+            return valueOf(text.strip().toUpperCase(Locale.ROOT));
         } catch (IllegalArgumentException e) {
-            throw new IllegalArgumentException("effects is '" + text + "'; write \"database\" or \"external\"");
+            throw new IllegalArgumentException("effects is '" + text + "'; write \"database\" if the method changes "
+                    + "only rows, and otherwise \"external\"");
         }
-    }
-
-    /** Returns whether the method's author has said what it changes. */
-    public boolean isDeclared() {
-        return this != UNDECLARED;
     }
 }

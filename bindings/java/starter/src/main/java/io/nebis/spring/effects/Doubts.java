@@ -74,7 +74,7 @@ final class Doubts {
             entries.add(entry);
         } else if (!overflowed && entry.doubt().remains(readOnly)) {
             overflowed = true;
-            Doubt rest = new Doubt(SqlStatement.UNSEEN, entry.doubt().session(), false);
+            Doubt rest = new Doubt(SqlStatement.UNSEEN, entry.doubt().session());
             rest.settle(true);
             entries.add(new Entry(rest, null, () -> Writes.COMMITTED));
         }
@@ -95,14 +95,6 @@ final class Doubts {
     /** Returns those that may have written. */
     Stream<Entry> remaining() {
         return current().filter(entry -> entry.doubt().remains(readOnly));
-    }
-
-    /** Returns what the remaining entries count as under the defaults of release 0.4.0. */
-    static Writes assumed(Stream<Entry> remaining) {
-        List<Writes> endings = remaining
-                .filter(one -> AssumedWrites.include(one.doubt().statement().text(), one.doubt().isCountedAlone()))
-                .map(entry -> entry.ending().get()).toList();
-        return Stream.of(Writes.COMMITTED, Writes.IN_DOUBT).filter(endings::contains).findFirst().orElse(Writes.NONE);
     }
 
     /** Returns a few names of functions, for a message. The text of a statement may have secrets. */

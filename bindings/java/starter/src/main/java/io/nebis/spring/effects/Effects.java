@@ -33,8 +33,6 @@ public final class Effects implements WriteWatch {
     private static final Log LOG = LogFactory.getLog(Effects.class);
     private static final ThreadLocal<Effects> CURRENT = new ThreadLocal<>();
 
-    /** The method declares its effects, so only its own writes count, and all connections are watched. */
-    private final boolean declared;
     /** The transactions that have no watched connection. */
     private final Map<Object, Write> transactions = new IdentityHashMap<>(1);
     private final DoubtResolver resolver;
@@ -45,12 +43,10 @@ public final class Effects implements WriteWatch {
     private volatile Effects outer;
     private volatile boolean ignoring;
     private volatile Runnable commitListener;
-    private volatile boolean guardsWrites;
     /** Null unless the attempt marks its writes. */
     private volatile WriteMark mark;
     private int openWrites;
     private boolean openWritesRollBack;
-    private boolean inCallersTransaction;
     private volatile boolean committed;
     private boolean inDoubt;
     /** A COMMIT that had the mark has lost its reply. */
@@ -126,8 +122,9 @@ public final class Effects implements WriteWatch {
             }
         }
 
+        /** Returns whether its transaction must not commit once the server has discarded these statements. */
         boolean isGuarded() {
-            return affectedAttempts().stream().anyMatch(attempt -> attempt.guardsWrites);
+            return !affectedAttempts().isEmpty();
         }
 
         boolean isEffectOf(WriteMark mark) {
@@ -170,8 +167,7 @@ public final class Effects implements WriteWatch {
     }
 
     /** Creates a watch that has not started. */
-    public Effects(boolean declared, DoubtResolver resolver) {
-        this.declared = declared;
+    public Effects(DoubtResolver resolver) {
         this.resolver = resolver;
         doubts = new Doubts(resolver.readOnly());
     }
@@ -194,11 +190,6 @@ public final class Effects implements WriteWatch {
      */
     public void onCommit(Runnable listener) {
         commitListener = listener;
-    }
-
-    /** From now on, a JDBC transaction cannot commit once the server has discarded a write of this attempt. */
-    public void guardWrites() {
-        guardsWrites = true;
     }
 
     /** From now on, no write of this attempt becomes durable without the mark. */
@@ -285,11 +276,6 @@ public final class Effects implements WriteWatch {
     }
 
     @Override
-    public synchronized Writes assumedWrites() {
-        return Doubts.assumed(remainingDoubts());
-    }
-
-    @Override
     public synchronized List<String> doubtfulCalls() {
         return doubts.unknownCalls(remainingDoubts());
     }
@@ -357,16 +343,6 @@ public final class Effects implements WriteWatch {
         }
     }
 
-    /** The attempt runs in its caller's transaction, whose connection may not report to an undeclared method. */
-    public synchronized void joinedTransaction() {
-        inCallersTransaction = !declared;
-    }
-
-    /** That transaction will not commit the attempt's writes. */
-    public synchronized void joinedTransactionRollsBack() {
-        inCallersTransaction = false;
-    }
-
     /** The caller's transaction is marked for a rollback, which comes only after the attempt has ended. */
     public synchronized void openWritesRollBack() {
         remainingDoubts().filter(Doubts.Entry::isOpen).map(entry -> (WatchedConnection) entry.doubt().session())
@@ -382,10 +358,6 @@ public final class Effects implements WriteWatch {
         } finally {
             ignoring = false;
         }
-    }
-
-    boolean isDeclared() {
-        return declared;
     }
 
     boolean isIgnoring() {
@@ -426,7 +398,7 @@ public final class Effects implements WriteWatch {
             return Writes.COMMITTED;
         }
         boolean mayHaveCommitted = inDoubt || inDoubtWithMark && !lacksMark;
-        boolean mayStillCommit = inCallersTransaction || openWrites > 0 && !openWritesRollBack;
+        boolean mayStillCommit = openWrites > 0 && !openWritesRollBack;
         return mayHaveCommitted || mayStillCommit ? Writes.IN_DOUBT : Writes.NONE;
     }
 

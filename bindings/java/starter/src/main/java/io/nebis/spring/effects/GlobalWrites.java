@@ -28,7 +28,6 @@ public final class GlobalWrites {
 
     private final Effects effects;
     private final Map<String, Begun> begun = new ConcurrentHashMap<>(0);
-    private volatile boolean followsOutcomes;
     /** The transaction in which the method itself runs, or null. Its end decides about the record directly. */
     private volatile String surrounding;
 
@@ -73,9 +72,7 @@ public final class GlobalWrites {
             GlobalWrites own = Effects.current().global();
             Begun one = own.new Begun();
             own.begun.put(id, one);
-            if (own.followsOutcomes) {
-                one.count();
-            }
+            one.count();
         }
     }
 
@@ -103,10 +100,8 @@ public final class GlobalWrites {
      * branch has committed, and no longer after its rollback. Call {@link #release} when that advice has ended.
      */
     public void adopt(String id) {
-        if (followsOutcomes) {
-            begun.put(id, new Begun());
-            ADOPTED.put(id, this);
-        }
+        begun.put(id, new Begun());
+        ADOPTED.put(id, this);
     }
 
     /** An adopted transaction without a reported end stays in doubt. */
@@ -123,11 +118,6 @@ public final class GlobalWrites {
         if (one != null && one.write != null) {
             one.write.end(how);
         }
-    }
-
-    /** Without this, local branches count as plain writes, and a transaction only once it calls another service. */
-    public void followOutcomes() {
-        followsOutcomes = true;
     }
 
     /** Names the transaction in which the method itself runs. */
@@ -153,7 +143,7 @@ public final class GlobalWrites {
 
     /** Returns whether the end of this transaction speaks for the statements of its branches. */
     boolean covers(String id) {
-        return id != null && followsOutcomes && (id.equals(surrounding) || begun.containsKey(id));
+        return id != null && (id.equals(surrounding) || begun.containsKey(id));
     }
 
     /** Returns the connection that a watched one wraps, and any other as it is. */

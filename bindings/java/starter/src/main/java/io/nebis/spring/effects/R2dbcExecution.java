@@ -25,7 +25,6 @@ final class R2dbcExecution {
     /** The results that have not reported their rows. Further results count as one until the last has come. */
     private int pending;
     private boolean decided;
-    private boolean countedByRows;
     /** How its doubtful statements have ended, apart from their transaction. */
     private volatile Writes ending = Writes.COMMITTED;
 
@@ -44,7 +43,7 @@ final class R2dbcExecution {
         if (changesRows) {
             effects.count(transaction, 1);
         } else {
-            addDoubts(false);
+            addDoubts();
         }
         if (transaction != null && statements.stream().anyMatch(SqlStatement::commits)) {
             session.commitsImplicitly();
@@ -74,14 +73,9 @@ final class R2dbcExecution {
             }
         }).doOnComplete(() -> {
             if (first.getAndSet(false) && hasChangedRows) {
-                noRowReturned();
+                resultEnded(ChangedRows.NONE);
             }
         });
-    }
-
-    private synchronized void noRowReturned() {
-        countedByRows = true;
-        resultEnded(ChangedRows.NONE);
     }
 
     private synchronized void resultEnded(ChangedRows rows) {
@@ -90,7 +84,7 @@ final class R2dbcExecution {
         }
         decided = rows != ChangedRows.NONE || --pending == 0;
         if (decided && rows == ChangedRows.NONE && statements.stream().allMatch(one -> rows.doubtAfter(one) != null)) {
-            addDoubts(single && !countedByRows);
+            addDoubts();
             effects.count(transaction, -1);
         }
     }
@@ -110,9 +104,9 @@ final class R2dbcExecution {
         ending = undone ? Writes.NONE : Writes.IN_DOUBT;
     }
 
-    private void addDoubts(boolean countedAlone) {
+    private void addDoubts() {
         statements.stream().filter(one -> one.kind() != Kind.SESSION).forEach(one ->
-                effects.add(new Doubt(one, session, countedAlone), transaction, this::ending));
+                effects.add(new Doubt(one, session), transaction, this::ending));
     }
 
     private Writes ending() {

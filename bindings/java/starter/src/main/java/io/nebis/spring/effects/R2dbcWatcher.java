@@ -10,33 +10,28 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import org.aopalliance.intercept.MethodInterceptor;
-import org.apache.commons.logging.Log;
-import org.apache.commons.logging.LogFactory;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.Ordered;
-import org.springframework.core.env.Environment;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 import org.springframework.util.function.SingletonSupplier;
 
 /** Puts a proxy around each ConnectionFactory bean of an application whose writes are watched. */
 public final class R2dbcWatcher implements BeanPostProcessor, Ordered {
-    private static final Log LOG = LogFactory.getLog(R2dbcWatcher.class);
     private static final String FACTORY = "io.r2dbc.spi.ConnectionFactory";
     private static final boolean AVAILABLE = isPresent(FACTORY) && isPresent("reactor.core.publisher.Mono");
 
     private final ConfigurableListableBeanFactory beans;
     private final Set<String> watched = ConcurrentHashMap.newKeySet();
     private final SingletonSupplier<Boolean> needed;
-    private final SingletonSupplier<Boolean> complete = SingletonSupplier.of(this::checkComplete);
 
     /** Creates the post-processor. */
-    public R2dbcWatcher(ConfigurableListableBeanFactory beans, Environment environment) {
+    public R2dbcWatcher(ConfigurableListableBeanFactory beans) {
         this.beans = beans;
-        needed = SingletonSupplier.of(() -> WatchLevel.of(beans, environment) != WatchLevel.NONE);
+        needed = SingletonSupplier.of(() -> DataSourceWatcher.hasEngine(beans));
     }
 
     /** Returns whether the application has R2DBC, whose writes a blocking method's {@link Effects} would miss. */
@@ -44,12 +39,7 @@ public final class R2dbcWatcher implements BeanPostProcessor, Ordered {
         return !names(FACTORY).isEmpty();
     }
 
-    /** Returns whether {@link ReactiveEffects} sees all of the application's databases. */
-    public boolean isComplete() {
-        return complete.obtain();
-    }
-
-    /** Returns why a Mono that declares its effects cannot have its writes watched, or null. */
+    /** Returns why a Mono cannot have its writes watched, or null. */
     public String obstacle() {
         if (!hasFactories()) {
             return "a Mono is watched only through R2DBC, and the application has no ConnectionFactory bean";
@@ -83,15 +73,6 @@ public final class R2dbcWatcher implements BeanPostProcessor, Ordered {
         unseen.removeAll(watched);
         unseen.removeAll(names("org.springframework.r2dbc.connection.R2dbcTransactionManager"));
         return unseen;
-    }
-
-    private boolean checkComplete() {
-        List<String> unseen = unseen();
-        if (!unseen.isEmpty()) {
-            LOG.warn("Nebis cannot see what a Mono writes through the beans " + unseen + ", so a failed Mono keeps its "
-                    + "key even if it wrote nothing. List the business exceptions in retryable-exceptions.");
-        }
-        return unseen.isEmpty();
     }
 
     private List<String> names(String... types) {

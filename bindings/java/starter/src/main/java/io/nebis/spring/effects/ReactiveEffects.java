@@ -84,11 +84,6 @@ public final class ReactiveEffects implements WriteWatch {
     }
 
     @Override
-    public Writes assumedWrites() {
-        return Doubts.assumed(doubts.remaining());
-    }
-
-    @Override
     public List<String> doubtfulCalls() {
         return doubts.unknownCalls(doubts.remaining());
     }

@@ -40,7 +40,7 @@ final class UnwatchedTransactions implements TransactionExecutionListener {
     public void afterBegin(TransactionExecution transaction, Throwable failure) {
         Effects effects = Effects.current();
         if (effects != null && failure == null && transaction.isNewTransaction() && !transaction.isReadOnly()
-                && !effects.connectionOpened(false) && !(usesDataSource && effects.isDeclared())) {
+                && !effects.connectionOpened(false) && !usesDataSource) {
             effects.began(transaction);
         }
     }

@@ -44,8 +44,6 @@ final class WatchedConnection implements InvocationHandler, Doubt.Session {
             Set.of("commit", "rollback", "setAutoCommit", "setSavepoint", "releaseSavepoint", "close");
 
     private final Connection target;
-    /** The undeclared attempt that opened the connection, and is told of its writes on any thread; or null. */
-    private final Effects opener;
     private final OpenWrites open = new OpenWrites();
     private final CommitGuard guard = new CommitGuard();
     private final PendingMarks marks;
@@ -64,9 +62,8 @@ final class WatchedConnection implements InvocationHandler, Doubt.Session {
     /** The global transaction whose rollback would undo the running statement, or null. */
     private String globalId;
 
-    private WatchedConnection(Connection target, Effects opener) {
+    private WatchedConnection(Connection target) {
         this.target = target;
-        this.opener = opener;
         marks = new PendingMarks(target);
     }
 
@@ -88,8 +85,7 @@ final class WatchedConnection implements InvocationHandler, Doubt.Session {
                     wrap((Connection) fields.getPropertyValue("connection"), Connection.class, probe));
             return target;
         }
-        WatchedConnection watch = new WatchedConnection(probe == null ? target : probe.probe(target, declared),
-                current == null || current.isDeclared() ? null : current);
+        WatchedConnection watch = new WatchedConnection(probe == null ? target : probe.probe(target, declared));
         if (declared.isInterface()) {
             return (Connection) proxy(target, watch);
         }
@@ -224,16 +220,13 @@ final class WatchedConnection implements InvocationHandler, Doubt.Session {
         Effects effects = watcher();
         if (effects != null) {
             beforeStatement(effects, SqlStatement.UNSEEN, target.getAutoCommit());
-        }
-        if (effects != null && effects.isDeclared()) {
-            report(effects, target.getAutoCommit(), Writes.COMMITTED, new Doubt(SqlStatement.UNSEEN, this, false));
+            report(effects, target.getAutoCommit(), Writes.COMMITTED, new Doubt(SqlStatement.UNSEEN, this));
         }
     }
 
     /** Returns the attempt to which this thread's statements belong, or null. */
     Effects watcher() {
-        Effects current = Effects.current();
-        Effects effects = current != null ? current : opener;
+        Effects effects = Effects.current();
         return effects == null || effects.isIgnoring() || JdbcInquiries.isAsking() ? null : effects;
     }
 
@@ -255,7 +248,7 @@ final class WatchedConnection implements InvocationHandler, Doubt.Session {
         procedure = ProcedureCall.begin(target, calls, procedureFollowsWrite);
         if (procedure != null && procedure.mayCommit()) {
             // After the call, it would be too late for a crash.
-            calls.forEach(one -> report(effects, false, Writes.IN_DOUBT, new Doubt(one, this, false)));
+            calls.forEach(one -> report(effects, false, Writes.IN_DOUBT, new Doubt(one, this)));
             announceCommit();
         }
     }

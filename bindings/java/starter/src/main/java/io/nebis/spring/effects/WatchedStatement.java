@@ -106,7 +106,7 @@ final class WatchedStatement implements InvocationHandler {
         try {
             Object result = send(method, arguments);
             for (SqlStatement one : parsed) {
-                succeeded(effects, autoCommit, one, result, isBatch);
+                succeeded(effects, autoCommit, one, result);
             }
             ending = Writes.COMMITTED;
             if (commits) {
@@ -135,22 +135,19 @@ final class WatchedStatement implements InvocationHandler {
         }
     }
 
-    private void succeeded(Effects effects, boolean autoCommit, SqlStatement sql, Object result, boolean isBatch) {
+    private void succeeded(Effects effects, boolean autoCommit, SqlStatement sql, Object result) {
         if (sql.kind() == Kind.SESSION) {
             return;
         }
         ChangedRows rows = sql.kind() == Kind.CHANGE ? changedRows(sql, result) : ChangedRows.UNKNOWN;
         SqlStatement doubtful = rows.doubtAfter(sql);
-        boolean countedAlone = rows == ChangedRows.NONE && !isBatch
-                && (result instanceof Number || Boolean.FALSE.equals(result));
-        watch.report(effects, autoCommit, Writes.COMMITTED,
-                doubtful == null ? null : new Doubt(doubtful, watch, countedAlone));
+        watch.report(effects, autoCommit, Writes.COMMITTED, doubtful == null ? null : new Doubt(doubtful, watch));
     }
 
     private void failed(Effects effects, boolean autoCommit, SqlStatement sql) {
         if (sql.kind() != Kind.SESSION) {
             watch.report(effects, autoCommit, Writes.IN_DOUBT,
-                    sql.kind() == Kind.QUERY ? new Doubt(sql, watch, false) : null);
+                    sql.kind() == Kind.QUERY ? new Doubt(sql, watch) : null);
         }
     }
 

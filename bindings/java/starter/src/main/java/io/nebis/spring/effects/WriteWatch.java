@@ -8,9 +8,6 @@ public interface WriteWatch {
     /** Returns the present state. Where the server has not been asked, the text of a statement decides. */
     Writes writes();
 
-    /** Returns what {@link Writes#POSSIBLE} counts as for a failure, under the defaults of release 0.4.0. */
-    Writes assumedWrites();
-
     /** Returns some of the functions that leave a doubt, for a message. */
     List<String> doubtfulCalls();
 

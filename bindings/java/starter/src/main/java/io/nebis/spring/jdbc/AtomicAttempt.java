@@ -44,7 +44,6 @@ final class AtomicAttempt {
     private final Database database;
     /** Null with {@code claim: before}. */
     private final InsideClaim claim;
-    private final boolean declared;
     private RecordState state = RecordState.CLAIMED;
     private boolean ownsTransaction;
     /** Gives the value that the method has returned, or is null. */
@@ -54,12 +53,10 @@ final class AtomicAttempt {
         this.execution = execution;
         this.attribute = attribute;
         this.database = database;
-        declared = execution.method().effects().isDeclared();
         claim = claimsInside ? new InsideClaim(execution, database) : null;
     }
 
     Object run() throws Throwable {
-        TransactionWatch.noteCallersTransaction(execution);
         Object value;
         try {
             value = claim == null ? execution.proceed() : claim.proceed();
@@ -101,7 +98,7 @@ final class AtomicAttempt {
         if (claim == null) {
             return runClaimed(invocation, status);
         }
-        if (declared && !database.isInCurrentTransaction()) {
+        if (!database.isInCurrentTransaction()) {
             throw refusal("has `claim: inside`, but its transaction is not on the database of its records. Set "
                     + "`claim: before`");
         }
@@ -123,7 +120,7 @@ final class AtomicAttempt {
     private boolean wroteElsewhere() {
         boolean returnedWithoutRecord =
                 !(state instanceof Written) && state.failure() == null && !execution.hasThrown();
-        return declared && claim == null && ownsTransaction && returnedWithoutRecord
+        return claim == null && ownsTransaction && returnedWithoutRecord
                 && Set.of(Writes.COMMITTED, Writes.POSSIBLE).contains(resolvedWrites());
     }
 
@@ -151,7 +148,7 @@ final class AtomicAttempt {
             }
             return value;
         } finally {
-            if (declared && ownsTransaction) {
+            if (ownsTransaction) {
                 DeferredWrites.watchCommit(execution.effects().orElseThrow());
             }
         }
@@ -181,13 +178,13 @@ final class AtomicAttempt {
 
     /** A transaction that keeps no write proves nothing about the work, so the reply finishes the record. */
     private boolean awaitsReply(TransactionStatus status) {
-        if (declared && !status.isRollbackOnly()) {
+        if (!status.isRollbackOnly()) {
             DeferredWrites.flush();
         }
         if (state instanceof Separate) {
             return true;
         }
-        boolean keepsNoWrite = declared && (status.isRollbackOnly() || resolvedWrites() == Writes.NONE);
+        boolean keepsNoWrite = status.isRollbackOnly() || resolvedWrites() == Writes.NONE;
         if (claim != null || !keepsNoWrite || leaveTransaction() != null) {
             return false;
         }
@@ -197,9 +194,6 @@ final class AtomicAttempt {
 
     /** A retry after a rollback or a crash must not repeat what another transaction of the method has committed. */
     private Object proceed(MethodInvocation invocation) throws Throwable {
-        if (!declared || !execution.method().compat().writes().holdsEffectsOutsideTransaction()) {
-            return invocation.proceed();
-        }
         Effects effects = execution.effects().orElseThrow();
         effects.onCommit(() -> {
             if (claim != null) {
@@ -258,7 +252,7 @@ final class AtomicAttempt {
         try {
             // JPA assigns ids and versions when it flushes, and they belong in the stored response.
             status.flush();
-            if (declared && !keepsRecordInTransaction(maySucceed)) {
+            if (!keepsRecordInTransaction(maySucceed)) {
                 return;
             }
             AttemptEnd end = exit.get();
@@ -309,7 +303,7 @@ final class AtomicAttempt {
     }
 
     private void finishSeparately() {
-        ExecuteAttempt separate = new ExecuteAttempt(execution, true, false, false);
+        ExecuteAttempt separate = new ExecuteAttempt(execution, true, false);
         state = new Separate(separate);
         separate.watchTransaction();
     }
@@ -320,7 +314,6 @@ final class AtomicAttempt {
     }
 
     private void noteRollback(TransactionStatus status) {
-        execution.effects().ifPresent(Effects::joinedTransactionRollsBack);
         if (!status.isNewTransaction()) {
             execution.effects().ifPresent(Effects::openWritesRollBack);
         }
@@ -342,14 +335,12 @@ final class AtomicAttempt {
         if (state.failure() != null) {
             throw state.failure();
         }
-        // With any defaults: a commit that lacks the record would put a false response into the caches.
-        execution.effects().ifPresent(Effects::guardWrites);
         state = new Written(TransactionWatch.start());
     }
 
     /** A step's record must not hide that the step itself wrote nothing. */
     private boolean runFinish(Statement statement) {
-        return declared && execution.method().isStep()
+        return execution.method().isStep()
                 ? execution.effects().orElseThrow().ignoring(() -> database.finish(statement))
                 : database.finish(statement);
     }
@@ -375,7 +366,7 @@ final class AtomicAttempt {
     private void endWithFailure(DecidedEnd decided) {
         NativeCall call = execution.call();
         Result failure = decided.result();
-        // With `defaults: "0.2"`, the engine would let an unknown outcome run again.
+        // An unknown outcome would run again if its record stayed in atomic mode.
         if (decided.action() == Action.HOLD && claim == null && leaveTransaction() == null) {
             call.finish(failure);
             return;

@@ -25,7 +25,6 @@ final class ExecuteAttempt {
 
     private final Execution execution;
     private final boolean transactional;
-    private final boolean rollbackUndoesEffect;
     private final boolean marksWrites;
     /** The global transaction of the method's caller, or null. */
     private final String callersGlobalId = GlobalWrites.transaction();
@@ -36,15 +35,13 @@ final class ExecuteAttempt {
     private boolean succeedsWithoutWrites;
     private Object returnedValue;
 
-    ExecuteAttempt(Execution execution, boolean transactional, boolean rollbackUndoesEffect, boolean marksWrites) {
+    ExecuteAttempt(Execution execution, boolean transactional, boolean marksWrites) {
         this.marksWrites = marksWrites;
         this.execution = execution;
         this.transactional = transactional;
-        this.rollbackUndoesEffect = rollbackUndoesEffect;
     }
 
     Object run() throws Throwable {
-        TransactionWatch.noteCallersTransaction(execution);
         Object value;
         try {
             value = execution.proceed();
@@ -61,19 +58,19 @@ final class ExecuteAttempt {
         watchTransaction();
         TransactionStatus status = watch != null && transactional ? DeferredWrites.currentStatus() : null;
         boolean owns = status != null && status.isNewTransaction();
-        Effects declared = execution.method().effects().isDeclared() ? execution.effects().orElse(null) : null;
+        Effects effects = execution.effects().orElse(null);
         boolean commitsUnwatched = watch != null && (!transactional || marksWrites && !owns);
-        if (declared != null && (commitsUnwatched || !GlobalWrites.allowMarks())) {
-            declared.beforeUnwatchedCommit(); // an aspect has begun it, and its callbacks run after the watch
+        if (effects != null && (commitsUnwatched || !GlobalWrites.allowMarks())) {
+            effects.beforeUnwatchedCommit(); // an aspect has begun it, and its callbacks run after the watch
         }
         String globalId = GlobalWrites.transaction();
-        if (declared != null && StringUtils.hasLength(globalId) && !globalId.equals(callersGlobalId)) {
-            declared.global().adopt(globalId);
+        if (effects != null && StringUtils.hasLength(globalId) && !globalId.equals(callersGlobalId)) {
+            effects.global().adopt(globalId);
         }
         try {
             Object value = invocation.proceed();
-            if (owns || declared != null && watch != null) {
-                flush(status, declared != null);
+            if (owns || effects != null && watch != null) {
+                flush(status, effects != null);
             }
             // PostgreSQL can tell most while the transaction is open.
             if (owns && !status.isRollbackOnly() && changesOnlyRows() && !execution.maySucceed(value)) {
@@ -82,13 +79,13 @@ final class ExecuteAttempt {
             methodReturned(value);
             return value;
         } catch (Throwable failure) {
-            if (declared != null && watch != null && !owns) {
+            if (effects != null && watch != null && !owns) {
                 flushForCaller(failure);
             }
             throw failure;
         } finally {
-            if (declared != null && owns) {
-                DeferredWrites.watchCommit(declared);
+            if (effects != null && owns) {
+                DeferredWrites.watchCommit(effects);
             }
         }
     }
@@ -108,8 +105,9 @@ final class ExecuteAttempt {
     void endWithFailure(Throwable failure) {
         leaveCallersTransaction();
         AttemptEnd failed = execution.failure(failure);
-        finish(watch == null || execution.method().returnsFuture() ? failed : committedDespite(failure, failed),
-                failed);
+        // Once the method has returned, an exception despite a commit is from a callback after that commit.
+        boolean hasValue = returned && watch != null && !execution.method().returnsFuture();
+        finish(hasValue ? execution.returnedToFinish(returnedValue) : failed, failed);
     }
 
     /** Returns what the caller gets. */
@@ -141,7 +139,7 @@ final class ExecuteAttempt {
     private Object endWithLateReply(LateReply late) {
         if (watch == null || watch.ending() != null) {
             return execution.finishLater(late, watch == null ? TransactionEnd.COMMITTED
-                    : transactionEnd(watch.ending(), execution.method().effects().isDeclared()));
+                    : transactionEnd(watch.ending(), true));
         }
         Object reply;
         try {
@@ -160,8 +158,7 @@ final class ExecuteAttempt {
         if (changesOnlyRows() && !succeedsWithoutWrites) {
             execution.effects().ifPresent(Effects::resolveDoubts);
         }
-        boolean mayHaveOpenWrites = !execution.method().effects().isDeclared()
-                || execution.effects().map(Effects::hasOpenWrites).orElse(true);
+        boolean mayHaveOpenWrites = execution.effects().map(Effects::hasOpenWrites).orElse(true);
         boolean hasSteps = execution.method().needsAcceptance();
         if (!AttemptRules.waitsForCaller(mayHaveOpenWrites, succeedsWithoutWrites, hasSteps)) {
             watch = null;
@@ -206,13 +203,6 @@ final class ExecuteAttempt {
         }
     }
 
-    private AttemptEnd committedDespite(Throwable failure, AttemptEnd failed) {
-        if (returned) {
-            return execution.returnedToFinish(returnedValue); // the exception is from a callback after the commit
-        }
-        return rollbackUndoesEffect && !execution.isRetryable(failure) ? execution.committedFailure(failure) : failed;
-    }
-
     private void completed(Object value, Throwable failure) {
         boolean wrapped = failure instanceof CompletionException && failure.getCause() != null;
         AttemptEnd end = failure == null ? execution.returnedToFinish(value)
@@ -229,7 +219,7 @@ final class ExecuteAttempt {
         if (!isOwn) {
             execution.detach();
         }
-        finishAfterTransaction(ifCommitted, otherwise, isOwn && execution.method().effects().isDeclared());
+        finishAfterTransaction(ifCommitted, otherwise, isOwn);
     }
 
     private void finishAfterTransaction(AttemptEnd ifCommitted, AttemptEnd otherwise, boolean isOwn) {
@@ -240,11 +230,7 @@ final class ExecuteAttempt {
     }
 
     private TransactionEnd transactionEnd(Ending ending, boolean isOwn) {
-        TransactionEnd end = ranBefore && ending == Ending.ROLLED_BACK ? TransactionEnd.UNDECIDED
+        return ranBefore && ending == Ending.ROLLED_BACK ? TransactionEnd.UNDECIDED
                 : AttemptRules.transactionEnd(ending, isOwn, succeedsWithoutWrites);
-        if (end != TransactionEnd.COMMITTED) {
-            execution.effects().ifPresent(Effects::joinedTransactionRollsBack);
-        }
-        return end;
     }
 }

@@ -8,7 +8,6 @@ import io.nebis.spring.effects.Completion;
 import io.nebis.spring.effects.GlobalWrites;
 import io.nebis.spring.effects.WriteMark;
 import io.nebis.spring.rules.Facts.TransactionEnd;
-import java.util.ArrayList;
 import java.util.List;
 import org.aopalliance.intercept.MethodInvocation;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -17,13 +16,12 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * Runs a method whose record is finished separately, after any transaction in which the method ran.
  *
  * @param transactional the method has a {@code @Transactional} that writes
- * @param rollbackUndoesEffect the method's transaction is its whole effect, so a retry may run after a rollback
  * @param marking when the record gets its write mark
  * @param marks null unless the method marks its writes
  * @param completing null unless it has {@code commitsIn}
  */
-record ExecutePlan(boolean transactional, boolean rollbackUndoesEffect, Marking marking,
-        WriteMark.RecordDatabase marks, CompletingMethod completing) implements TransactionPlan {
+record ExecutePlan(boolean transactional, Marking marking, WriteMark.RecordDatabase marks,
+        CompletingMethod completing) implements TransactionPlan {
     enum Marking {
         NEVER,
         /** For a "database" method. */
@@ -34,8 +32,8 @@ record ExecutePlan(boolean transactional, boolean rollbackUndoesEffect, Marking 
         BEFORE_METHOD
     }
 
-    static ExecutePlan withoutMarks(boolean transactional, boolean rollbackUndoesEffect) {
-        return new ExecutePlan(transactional, rollbackUndoesEffect, Marking.NEVER, null, null);
+    static ExecutePlan withoutMarks(boolean transactional) {
+        return new ExecutePlan(transactional, Marking.NEVER, null, null);
     }
 
     @Override
@@ -50,16 +48,10 @@ record ExecutePlan(boolean transactional, boolean rollbackUndoesEffect, Marking 
                 && DynamicTransactions.current() == null && GlobalWrites.allowMarks();
     }
 
+    /** An "external" method keeps its lock in Redis. */
     @Override
     public List<String> settings() {
-        List<String> settings = new ArrayList<>();
-        if (rollbackUndoesEffect) {
-            settings.add("unlisted=fail");
-        }
-        if (marking == Marking.BEFORE_WRITES) { // an "external" method keeps its lock in Redis
-            settings.add("marks-writes=true");
-        }
-        return settings;
+        return marking == Marking.BEFORE_WRITES ? List.of("marks-writes=true") : List.of();
     }
 
     @Override
@@ -72,7 +64,7 @@ record ExecutePlan(boolean transactional, boolean rollbackUndoesEffect, Marking 
         if (isMarking && marking == Marking.BEFORE_METHOD) {
             markBeforeMethod(execution);
         }
-        ExecuteAttempt attempt = new ExecuteAttempt(execution, transactional, rollbackUndoesEffect, isMarking);
+        ExecuteAttempt attempt = new ExecuteAttempt(execution, transactional, isMarking);
         execution.attach(attempt);
         return attempt.run();
     }

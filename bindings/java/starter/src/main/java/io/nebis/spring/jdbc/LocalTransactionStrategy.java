@@ -42,7 +42,6 @@ final class LocalTransactionStrategy implements TransactionStrategy {
     public TransactionPlan plan(IdempotentMethod method) {
         DeclaredTransaction transaction = DeclaredTransaction.of(method, beans);
         String mode = method.requestedSetting("mode");
-        boolean declared = method.effects().isDeclared();
         if (method.annotation().steps().length > 0 && transaction != null && transaction.writes()) {
             throw new IllegalArgumentException("it has steps, which a rollback would undo; move @Transactional to "
                     + "the steps");
@@ -74,16 +73,13 @@ final class LocalTransactionStrategy implements TransactionStrategy {
         if (mode != null || !transactional || expectsOtherEffects(method)) {
             boolean hasOnlyInnerTransactions = method.effects() == DeclaredEffects.DATABASE && !transactional
                     && !method.returnsFuture();
-            return hasOnlyInnerTransactions && method.compat().writes().marksWrites()
-                    ? markingPlan(method, false, Marking.BEFORE_WRITES)
-                    : ExecutePlan.withoutMarks(transactional, false);
+            return hasOnlyInnerTransactions ? markingPlan(method, false, Marking.BEFORE_WRITES)
+                    : ExecutePlan.withoutMarks(transactional);
         }
         String obstacle = isOnRecordDatabase(method, transaction) ? obstacle(method, transaction) : ELSEWHERE;
         if (obstacle != null) {
             LOG.info("Operation '{}' commits its record after its transaction, because {}", method.name(), obstacle);
-            boolean marks = method.effects() == DeclaredEffects.DATABASE && method.compat().writes().marksWrites();
-            return marks ? new ExecutePlan(true, false, Marking.BEFORE_WRITES, NO_DATABASE, null)
-                    : ExecutePlan.withoutMarks(true, !declared);
+            return new ExecutePlan(true, Marking.BEFORE_WRITES, NO_DATABASE, null);
         }
         LOG.info("Operation '{}' commits its record in its transaction", method.name());
         return atomicPlan(method, transaction);
@@ -122,8 +118,7 @@ final class LocalTransactionStrategy implements TransactionStrategy {
     private static boolean declaresStartOrEnd(IdempotentMethod method) {
         boolean isDeclared = method.annotation().marksEffectStart() || !method.annotation().commitsIn().isEmpty();
         boolean isPlainRequest = !method.isStep() && method.annotation().steps().length == 0 && !method.returnsFuture();
-        return method.effects() == DeclaredEffects.EXTERNAL && isDeclared && isPlainRequest
-                && method.compat().writes().marksWrites();
+        return method.effects() == DeclaredEffects.EXTERNAL && isDeclared && isPlainRequest;
     }
 
     private ExecutePlan externalPlan(IdempotentMethod method, boolean transactional) {
@@ -136,7 +131,7 @@ final class LocalTransactionStrategy implements TransactionStrategy {
                     + "mark would need a second connection while a transaction is open (see "
                     + "docs/reference/spring-transactions.md).", method.name(), obstacle);
         }
-        return method.annotation().commitsIn().isEmpty() ? ExecutePlan.withoutMarks(transactional, false)
+        return method.annotation().commitsIn().isEmpty() ? ExecutePlan.withoutMarks(transactional)
                 : markingPlan(method, transactional, Marking.BEFORE_METHOD);
     }
 
@@ -172,20 +167,18 @@ final class LocalTransactionStrategy implements TransactionStrategy {
         if (completing != null && records == NO_DATABASE) {
             completing.unmarked();
         }
-        return new ExecutePlan(transactional, false, marking, records, completing);
+        return new ExecutePlan(transactional, marking, records, completing);
     }
 
     private AtomicPlan atomicPlan(IdempotentMethod method, DeclaredTransaction transaction) {
-        return new AtomicPlan(transaction, database(method, transaction),
-                method.effects().isDeclared() && routes(transaction));
+        return new AtomicPlan(transaction, database(method, transaction), routes(transaction));
     }
 
-    /** For a declared method, it is enough that the transaction can be there. Each call checks its connection. */
+    /** It is enough that the transaction can be there. Each call checks its connection. */
     private boolean isOnRecordDatabase(IdempotentMethod method, DeclaredTransaction transaction) {
         NebisSettings known = settings.getIfAvailable();
         if (known == null || transaction.dataSource() == null || method.requestedSetting("shards") != null
-                || Pools.layers(transaction.dataSource()).anyMatch(Pools::shards)
-                || routes(transaction) && !method.effects().isDeclared()) {
+                || Pools.layers(transaction.dataSource()).anyMatch(Pools::shards)) {
             return false;
         }
         String name = dataSourceName(method);
@@ -263,8 +256,7 @@ final class LocalTransactionStrategy implements TransactionStrategy {
     /** Behind a routing data source, this is the database of the records, whichever target is the default. */
     private Database database(IdempotentMethod method, DeclaredTransaction transaction) {
         NebisSettings known = settings.getIfAvailable();
-        DataSource pool = known != null && method.effects().isDeclared() && routes(transaction)
-                ? known.borrowedPool(dataSourceName(method)) : null;
+        DataSource pool = known != null && routes(transaction) ? known.borrowedPool(dataSourceName(method)) : null;
         return databases.computeIfAbsent(
                 List.of(transaction.dataSource(), Objects.requireNonNullElse(pool, transaction.dataSource())),
                 sources -> Database.inspect(sources.get(0), sources.get(1)));

@@ -2,8 +2,6 @@
 package io.nebis.spring.jdbc;
 
 import io.nebis.jni.Ending;
-import io.nebis.spring.core.Execution;
-import io.nebis.spring.effects.Effects;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.Set;
@@ -46,14 +44,6 @@ final class TransactionWatch implements TransactionSynchronization {
         TransactionWatch watch = new TransactionWatch(null);
         TransactionSynchronizationManager.registerSynchronization(watch);
         return watch;
-    }
-
-    /** The caller may hold a connection that was opened before the attempt, and so is not watched. */
-    static void noteCallersTransaction(Execution execution) {
-        if (TransactionSynchronizationManager.isSynchronizationActive()
-                && !TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
-            execution.effects().ifPresent(Effects::joinedTransaction);
-        }
     }
 
     private static boolean isInWritingTransaction() {

@@ -36,9 +36,6 @@ public abstract class Delivery {
         /** Returns whether the key was claimed. */
         boolean ran();
 
-        /** Returns whether the exception is one with which applications refuse a request. */
-        boolean isRefusal(Throwable failure);
-
         /** Returns whether the exception is a time-out, a lost connection or another sign of an outage. */
         boolean isTemporary(Throwable failure);
 
@@ -173,7 +170,8 @@ public abstract class Delivery {
                 && (!call.ran() || NativeRules.redeliveryFor(problem) == NativeRules.Redelivery.WAIT)) {
             return Handling.NOT_HANDLED;
         }
-        boolean isAboutMessage = isRefusal(failure) || subscription.hasOwnErrorHandling() && call.isRefusal(failure)
+        boolean isAboutMessage = isRefusal(failure)
+                || subscription.hasOwnErrorHandling() && failure instanceof RejectedException
                 || isRetriedByBroker() && !call.isTemporary(failure);
         return !call.ran() || isAboutMessage ? Handling.HANDLER_REFUSED : Handling.HANDLER_FAILED;
     }
@@ -200,9 +198,7 @@ public abstract class Delivery {
                 Thread.currentThread().interrupt();
             }
             subscription.reportBrokerError("park a message in", e);
-            // With the old defaults, the application was never asked to provide for a dead-letter queue.
-            throw failure != null && !subscription.handlesFailures() ? failure
-                    : keep(Action.RETRY, Redelivery.PAUSE_MILLIS);
+            throw keep(Action.RETRY, Redelivery.PAUSE_MILLIS);
         }
         decisions.confirmParked();
         return afterParking(call);

@@ -7,11 +7,10 @@ import java.lang.reflect.Method;
 /**
  * An {@code @Idempotent} method that a container calls.
  *
- * @param handlesFailures its defaults pause the listener during an outage, and park messages
  * @param keyedById the key is the message's id
  * @param ownKey the application computes the key
  * @param shared other methods use the same records
  * @param windowed its records are meant to expire soon
  */
-public record ListenerMethod(Method method, Class<?> targetClass, NativeOperation operation, boolean handlesFailures,
-                             boolean keyedById, boolean ownKey, boolean shared, boolean windowed) { }
+public record ListenerMethod(Method method, Class<?> targetClass, NativeOperation operation, boolean keyedById,
+                             boolean ownKey, boolean shared, boolean windowed) { }

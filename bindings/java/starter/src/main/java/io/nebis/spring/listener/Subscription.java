@@ -12,7 +12,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
-import java.util.function.Function;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.springframework.util.ClassUtils;
@@ -34,7 +33,6 @@ abstract class Subscription implements NativeConsumer.DeadLetters {
     private final ReadWriteLock turns = new ReentrantReadWriteLock();
     private final Object reviewing = new Object();
     private final ClassLoader loader = ClassUtils.getDefaultClassLoader();
-    private volatile boolean handlesFailures;
     private volatile long nextErrorMillis;
 
     Subscription(BrokerMessage.Broker broker, String group, String deadLetter) {
@@ -62,19 +60,15 @@ abstract class Subscription implements NativeConsumer.DeadLetters {
     /** Closes the connections for parking. They are opened again when needed. */
     void disconnect() { }
 
-    final void register(List<ListenerMethod> methods, Function<ListenerMethod, Integer> flags) {
+    final void register(List<ListenerMethod> methods, int flags) {
         Map<String, NativeConsumer> byName = new HashMap<>();
         int own = hasOwnErrorHandling() ? NativeConsumer.OWN_ERROR_HANDLING : 0;
         for (ListenerMethod method : methods) {
-            if (method.handlesFailures()) {
-                handlesFailures = true;
-            }
             if (method.keyedById() && origin() != null) {
                 method.operation().registerOrigin(origin());
             }
             consumers.put(method.operation(), byName.computeIfAbsent(method.operation().name(),
-                    name -> method.operation().consumer(broker, group, deadLetter, origin(),
-                            flags.apply(method) | own, this)));
+                    name -> method.operation().consumer(broker, group, deadLetter, origin(), flags | own, this)));
         }
     }
 
@@ -95,11 +89,6 @@ abstract class Subscription implements NativeConsumer.DeadLetters {
     /** A parked message runs alone, because a listener with one thread need not be thread-safe. */
     final Lock turn(boolean resent) {
         return resent ? turns.writeLock() : turns.readLock();
-    }
-
-    /** Returns whether the defaults of any of its methods leave failed messages to Nebis. */
-    final boolean handlesFailures() {
-        return handlesFailures;
     }
 
     final String deadLetter() {

@@ -5,7 +5,6 @@ import io.nebis.jni.NativeConsumer;
 import io.nebis.spring.support.Causes;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongConsumer;
@@ -27,9 +26,8 @@ public final class Subscriptions implements SmartLifecycle, ApplicationListener<
     private static final int PHASE = 2048;
 
     private final ApplicationContext context;
-    /** Null if each operation's defaults decide. */
     private final Redelivery.OnUnknown onUnknown;
-    private final Boolean pauseOnOutage;
+    private final boolean pauseOnOutage;
     private final Duration shutdownTimeout;
     private final List<ListenerMethod> methods = new CopyOnWriteArrayList<>();
     private final List<Subscription> all = new CopyOnWriteArrayList<>();
@@ -41,8 +39,9 @@ public final class Subscriptions implements SmartLifecycle, ApplicationListener<
     Subscriptions(ApplicationContext context) {
         this.context = context;
         Binder binder = Binder.get(context.getEnvironment());
-        onUnknown = binder.bind("nebis.listeners.on-unknown", Redelivery.OnUnknown.class).orElse(null);
-        pauseOnOutage = binder.bind("nebis.listeners.pause-on-outage", Boolean.class).orElse(null);
+        onUnknown = binder.bind("nebis.listeners.on-unknown", Redelivery.OnUnknown.class)
+                .orElse(Redelivery.OnUnknown.PARK);
+        pauseOnOutage = binder.bind("nebis.listeners.pause-on-outage", Boolean.class).orElse(true);
         shutdownTimeout = binder.bind("spring.lifecycle.timeout-per-shutdown-phase", Duration.class)
                 .orElse(Duration.ofSeconds(30));
     }
@@ -58,7 +57,7 @@ public final class Subscriptions implements SmartLifecycle, ApplicationListener<
     }
 
     <T extends Subscription> T open(T subscription, List<ListenerMethod> called) {
-        subscription.register(called, this::flagsOf);
+        subscription.register(called, consumerFlags());
         all.add(subscription);
         if (running) {
             subscription.start();
@@ -96,11 +95,9 @@ public final class Subscriptions implements SmartLifecycle, ApplicationListener<
         return closing;
     }
 
-    private int flagsOf(ListenerMethod method) {
-        boolean byDefault = method.handlesFailures();
-        boolean parks = onUnknown == null ? byDefault : onUnknown == Redelivery.OnUnknown.PARK;
-        boolean pauses = Objects.requireNonNullElse(pauseOnOutage, byDefault);
-        return (parks ? NativeConsumer.PARK_UNKNOWN : 0) | (pauses ? NativeConsumer.PAUSE_ON_OUTAGE : 0);
+    private int consumerFlags() {
+        return (onUnknown == Redelivery.OnUnknown.PARK ? NativeConsumer.PARK_UNKNOWN : 0)
+                | (pauseOnOutage ? NativeConsumer.PAUSE_ON_OUTAGE : 0);
     }
 
     @Override

@@ -41,22 +41,15 @@ public final class ExceptionCodec {
 
     private final ValueJson json;
     private final ClassLoader loader;
-    private final boolean writesOldFormat;
     private final boolean keepsType;
 
     public ExceptionCodec(ValueJson json, ClassLoader loader) {
         this(json, loader, false);
     }
 
-    /** The old format is the application's JSON, which release 0.2.0 reads. */
-    public ExceptionCodec(ValueJson json, ClassLoader loader, boolean writesOldFormat) {
-        this(json, loader, writesOldFormat, false);
-    }
-
     /** With {@code keepsType}, a field that cannot be stored is left out, so that the same catch block runs. */
-    public ExceptionCodec(ValueJson json, ClassLoader loader, boolean writesOldFormat, boolean keepsType) {
+    public ExceptionCodec(ValueJson json, ClassLoader loader, boolean keepsType) {
         this.keepsType = keepsType;
-        this.writesOldFormat = writesOldFormat;
         this.json = json;
         this.loader = loader;
     }
@@ -79,7 +72,7 @@ public final class ExceptionCodec {
         List<Header> headers = new ArrayList<>(List.of(new Header(CLASS, failure.getClass().getName())));
         try {
             headers.addAll(keepsType ? encodeReadableFields(failure)
-                    : errorResponse ? List.of() : encodeFields(failure, !writesOldFormat));
+                    : errorResponse ? List.of() : encodeFields(failure, true));
         } catch (IOException | ReflectiveOperationException | RuntimeException e) {
             LOG.debug("A replay of " + failure.getClass().getName() + " will be a RejectedException", e);
             headers.set(0, new Header(CLASS, ""));

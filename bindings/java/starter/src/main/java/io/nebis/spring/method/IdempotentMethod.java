@@ -3,7 +3,6 @@ package io.nebis.spring.method;
 
 import io.nebis.jni.NativeOperation;
 import io.nebis.spring.Idempotent;
-import io.nebis.spring.compat.Compatibility;
 import io.nebis.spring.effects.DeclaredEffects;
 import java.lang.reflect.Method;
 import java.util.stream.Stream;
@@ -24,9 +23,7 @@ public interface IdempotentMethod {
     Idempotent annotation();
 
     /** Returns what the method is declared to change. */
-    default DeclaredEffects effects() {
-        return DeclaredEffects.UNDECLARED;
-    }
+    DeclaredEffects effects();
 
     /** Returns whether the method returns a CompletableFuture, a CompletionStage or a Mono. */
     boolean returnsFuture();
@@ -48,9 +45,6 @@ public interface IdempotentMethod {
     /** Returns the effective mode, such as "atomic"; null until it is registered. */
     String mode();
 
-    /** Returns the variants that the method's defaults and declarations select. */
-    Compatibility compat();
-
     /** Returns whether the method is a step, whose value is stored even if it wrote nothing. */
     default boolean isStep() {
         return false;
@@ -61,16 +55,13 @@ public interface IdempotentMethod {
         return false;
     }
 
-    /** Returns whether the method declares its effects, and does not accept repeats with {@code on-unknown: retry}. */
+    /** Returns whether the method does not accept repeats with {@code on-unknown: retry}. */
     default boolean mayHold() {
         return false;
     }
 
     /** Returns what calls the method. */
     MethodKind kind();
-
-    /** Returns whether nothing but guessing would tell what the method's failures mean. */
-    boolean needsEffects();
 
     /** Returns whether the method or its class has an annotation, which may be missing from the class path. */
     default boolean hasAnnotation(String type) {

@@ -47,21 +47,13 @@ public final class ValueCodec {
     private final ClassLoader loader;
     private final FieldJson.Codec fields;
     private final ExceptionCodec exceptions;
-    private final boolean writesOldFormat;
     private final long maxFieldBytes;
 
     public ValueCodec(Method method, Class<?> targetClass, ValueJson valueJson) {
-        this(method, targetClass, valueJson, false);
+        this(method, targetClass, valueJson, DEFAULT_MAX_RESPONSE_BYTES);
     }
 
-    public ValueCodec(Method method, Class<?> targetClass, ValueJson valueJson, boolean writesOldFormat) {
-        this(method, targetClass, valueJson, writesOldFormat, DEFAULT_MAX_RESPONSE_BYTES);
-    }
-
-    /** The old format is the application's JSON, which release 0.2.0 reads. It may also fit where fields do not. */
-    public ValueCodec(Method method, Class<?> targetClass, ValueJson valueJson, boolean writesOldFormat,
-               long maxResponseBytes) {
-        this.writesOldFormat = writesOldFormat;
+    public ValueCodec(Method method, Class<?> targetClass, ValueJson valueJson, long maxResponseBytes) {
         maxFieldBytes = Math.max(maxResponseBytes / 2, maxResponseBytes - HEADER_BYTES);
         Type value = valueType(method, targetClass);
         valueClass = raw(value);
@@ -186,9 +178,9 @@ public final class ValueCodec {
     }
 
     private byte[] encodeBody(Object body, List<Header> headers) throws IOException {
-        byte[] byFields = writesOldFormat ? null : fields.write(body, maxFieldBytes);
+        byte[] byFields = fields.write(body, maxFieldBytes);
         byte[] asJson = byFields == null ? json.write(body) : null;
-        if (byFields == null && !writesOldFormat) {
+        if (byFields == null) {
             byFields = fields.write(body, maxFieldBytes); // the mapper may have loaded an entity's lazy associations
         }
         if (byFields != null) {

@@ -100,7 +100,7 @@ public final class WebFluxAdapter implements HandlerAdapter, Ordered {
                     return onWorkers.obtain().handle(exchange,
                             Handlers.around(method, withCaller(method, caller, request, response)));
                 });
-        if (protection.usesDeclaredRepeatRules() && body.content() != null && Handlers.validates(method)) {
+        if (body.content() != null && Handlers.validates(method)) {
             called = called.materialize().flatMap(first -> isRefusedBeforeCall(first, response)
                     ? replayUnvalidated(request, method, protection, response).switchIfEmpty(resultOf(first))
                     : resultOf(first));

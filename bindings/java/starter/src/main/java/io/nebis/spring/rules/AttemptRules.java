@@ -13,18 +13,8 @@ import io.nebis.spring.rules.Facts.Declaration;
 import io.nebis.spring.rules.Facts.Exit;
 import io.nebis.spring.rules.Facts.TransactionEnd;
 
-/**
- * Decides how an attempt ends, for every kind of method. Its components are the behaviours of the method's defaults.
- * The file decisions.md in this folder lists the answers for the newest defaults.
- *
- * @param retriesStepsByStatus a response that asks its client to retry does not end a request with steps
- * @param freesWithoutEffect every failure that provably left no effect frees the key
- * @param limitsGeneralRules a general list or classifier frees no key by itself
- */
-public record AttemptRules(boolean retriesStepsByStatus, boolean freesWithoutEffect, boolean limitsGeneralRules) {
-    /** Those of the newest defaults. */
-    public static final AttemptRules NEWEST = new AttemptRules(true, true, true);
-
+/** Decides how an attempt ends, for every kind of method. The file decisions.md in this folder lists the answers. */
+public final class AttemptRules {
     private static final Verdict FINAL = Verdict.always(Certainty.DONE);
     private static final Verdict FREE = Verdict.always(Certainty.NOT_EXECUTED);
     private static final Verdict HELD = Verdict.always(Certainty.UNKNOWN);
@@ -33,8 +23,10 @@ public record AttemptRules(boolean retriesStepsByStatus, boolean freesWithoutEff
     private static final Verdict HELD_IF_WRITTEN =
             Verdict.ifWritten(Certainty.UNKNOWN, Certainty.UNKNOWN, Certainty.UNKNOWN);
 
+    private AttemptRules() { }
+
     /** Returns what becomes of the record. */
-    public Decision decide(Facts facts, Writes writes) {
+    public static Decision decide(Facts facts, Writes writes) {
         if (isEvident(facts)) {
             return new Decision(evidentOutcome(facts), Reason.EVIDENT);
         }
@@ -83,13 +75,13 @@ public record AttemptRules(boolean retriesStepsByStatus, boolean freesWithoutEff
     }
 
     /** The record proves its own commit, so a value that would leave the outcome unknown is stored. */
-    private Decision judge(Facts facts, Writes writes) {
+    private static Decision judge(Facts facts, Writes writes) {
         boolean provesItself = facts.has(Circumstance.COMMITS_WITH_RECORD)
                 && judgeEffects(facts, Writes.UNWATCHED).certainty() == Certainty.UNKNOWN;
         return provesItself ? new Decision(Certainty.DONE, Reason.TRANSACTION) : judgeEffects(facts, writes);
     }
 
-    private Decision judgeEffects(Facts facts, Writes writes) {
+    private static Decision judgeEffects(Facts facts, Writes writes) {
         if (facts.earlierEffect()) {
             return new Decision(Certainty.UNKNOWN, Reason.EARLIER_EFFECT);
         }
@@ -115,15 +107,10 @@ public record AttemptRules(boolean retriesStepsByStatus, boolean freesWithoutEff
     }
 
     /** Returns whether a write would change the decision. */
-    public boolean dependsOnWrites(Facts facts) {
+    public static boolean dependsOnWrites(Facts facts) {
         Certainty without = judge(facts, Writes.NONE).certainty();
         return without != judge(facts, Writes.COMMITTED).certainty()
                 || without != judge(facts, Writes.IN_DOUBT).certainty();
-    }
-
-    /** Returns whether a declaration is one that these rules follow. */
-    public boolean follows(Declaration declaration) {
-        return declaration != Declaration.NONE && !(limitsGeneralRules && declaration == Declaration.GENERAL_RETRY);
     }
 
     /**
@@ -134,7 +121,7 @@ public record AttemptRules(boolean retriesStepsByStatus, boolean freesWithoutEff
         return !hasSteps && (mayHaveOpenWrites || succeedsWithoutWrites);
     }
 
-    /** {@code isOwn} says that a declared method has begun the transaction itself. */
+    /** {@code isOwn} says that the method has begun the transaction itself. */
     public static TransactionEnd transactionEnd(Ending ending, boolean isOwn, boolean succeedsWithoutWrites) {
         if (ending == Ending.ROLLED_BACK) {
             return isOwn ? TransactionEnd.OWN_ROLLBACK : TransactionEnd.ROLLED_BACK;
@@ -144,7 +131,7 @@ public record AttemptRules(boolean retriesStepsByStatus, boolean freesWithoutEff
     }
 
     /** The writes are those outside the global transaction. */
-    private Decision afterGlobalRollback(Facts facts, Decision told) {
+    private static Decision afterGlobalRollback(Facts facts, Decision told) {
         Declaration listed = told.certainty() == Certainty.UNLISTED ? facts.declaration() : Declaration.NONE;
         boolean isUnknown = told.certainty() == Certainty.UNKNOWN || listed == Declaration.UNKNOWN;
         // The engine frees a prepared record after a rollback, whatever the result.
@@ -157,8 +144,8 @@ public record AttemptRules(boolean retriesStepsByStatus, boolean freesWithoutEff
         return isFreed ? new Decision(Certainty.NOT_EXECUTED, told.reason()) : told;
     }
 
-    private boolean holdsAfterGlobalRollback(Facts facts) {
-        return freesWithoutEffect && facts.has(Circumstance.MAY_HOLD);
+    private static boolean holdsAfterGlobalRollback(Facts facts) {
+        return facts.has(Circumstance.MAY_HOLD);
     }
 
     /** Returns null unless the commit that completes the request decides. It also overrules a list of retries. */
@@ -201,14 +188,14 @@ public record AttemptRules(boolean retriesStepsByStatus, boolean freesWithoutEff
     }
 
     /** Returns null if no declaration decides. */
-    private Certainty declared(Facts facts, Writes writes) {
+    private static Certainty declared(Facts facts, Writes writes) {
         if (facts.declaration() == Declaration.MARKED_NOT_EXECUTED) {
             return Certainty.NOT_EXECUTED;
         }
         // A declaration is about the exception, and cannot say whether a commit went through.
         boolean mayHaveCommitted = facts.transaction() == TransactionEnd.UNDECIDED
-                && !(freesWithoutEffect && writes == Writes.NONE && changesOnlyRows(facts));
-        if (!follows(facts.declaration()) || facts.exit().isValue() || mayHaveCommitted) {
+                && !(writes == Writes.NONE && changesOnlyRows(facts));
+        if (!facts.declaration().decides() || facts.exit().isValue() || mayHaveCommitted) {
             return null;
         }
         return facts.exit() == Exit.COMMITTED_EXCEPTION ? Certainty.DONE : switch (facts.declaration()) {
@@ -221,24 +208,20 @@ public record AttemptRules(boolean retriesStepsByStatus, boolean freesWithoutEff
     }
 
     /** If another transaction has committed, only a part of the work remains, and a value would hide that. */
-    private Verdict ofTransaction(Facts facts) {
-        boolean isUndecided = facts.transaction() == TransactionEnd.UNDECIDED;
+    private static Verdict ofTransaction(Facts facts) {
         return switch (facts.contract()) {
             case DATABASE, DATABASE_STEP -> HELD_IF_WRITTEN;
-            case BEFORE_EFFECT -> isUndecided && !freesWithoutEffect ? HELD : HELD_IF_WRITTEN;
+            case BEFORE_EFFECT -> HELD_IF_WRITTEN;
             case EXTERNAL, STEPS, STEPS_WITHOUT_EFFECT -> HELD;
-            case UNDECLARED -> isUndecided ? HELD : Verdict.ifWritten(
-                    facts.transaction() == TransactionEnd.ATOMIC_ROLLBACK ? Certainty.NOT_EXECUTED : Certainty.UNLISTED,
-                    Certainty.UNKNOWN, Certainty.UNKNOWN);
         };
     }
 
-    private Verdict ofValue(Facts facts) {
+    private static Verdict ofValue(Facts facts) {
         Exit exit = facts.exit();
         boolean rolledBack = facts.transaction() == TransactionEnd.OWN_ROLLBACK;
         boolean hasErrorStatus = exit == Exit.ERROR_STATUS || exit == Exit.RETRY_STATUS;
-        boolean isFailure = hasErrorStatus || freesWithoutEffect && exit == Exit.FAILURE_VALUE;
-        boolean asksForRetry = retriesStepsByStatus && exit == Exit.RETRY_STATUS;
+        boolean isFailure = hasErrorStatus || exit == Exit.FAILURE_VALUE;
+        boolean asksForRetry = exit == Exit.RETRY_STATUS;
         if (exit == Exit.FALLBACK && changesOnlyRows(facts)) {
             return Verdict.ifWritten(Certainty.UNKNOWN, Certainty.DONE, Certainty.UNKNOWN);
         }
@@ -247,23 +230,21 @@ public record AttemptRules(boolean retriesStepsByStatus, boolean freesWithoutEff
             case BEFORE_EFFECT -> isFailure || rolledBack ? FINAL_IF_WRITTEN : FINAL;
             case DATABASE_STEP, EXTERNAL -> FINAL;
             case STEPS -> asksForRetry ? FREE : FINAL;
-            case STEPS_WITHOUT_EFFECT -> asksForRetry || freesWithoutEffect && isFailure ? FREE : FINAL;
-            case UNDECLARED -> facts.guess();
+            case STEPS_WITHOUT_EFFECT -> asksForRetry || isFailure ? FREE : FINAL;
         };
     }
 
     /** The writes of a global transaction count as unwatched, so its coordinator decides. */
-    private Verdict ofException(Facts facts) {
+    private static Verdict ofException(Facts facts) {
         boolean commits = facts.exit() == Exit.COMMITTED_EXCEPTION;
         return switch (facts.contract()) {
             case DATABASE, DATABASE_STEP -> commits ? FINAL_IF_WRITTEN
                     : Verdict.ifWritten(Certainty.UNLISTED, Certainty.REJECTED, Certainty.UNKNOWN);
-            case BEFORE_EFFECT -> commits && !freesWithoutEffect ? HELD : HELD_IF_WRITTEN;
+            case BEFORE_EFFECT -> HELD_IF_WRITTEN;
             case EXTERNAL -> HELD;
             // The engine frees the key of a request whose steps had no effect, also after HELD.
             case STEPS, STEPS_WITHOUT_EFFECT ->
                     facts.exit() == Exit.EXCEPTION ? Verdict.always(Certainty.UNLISTED) : HELD;
-            case UNDECLARED -> facts.guess();
         };
     }
 

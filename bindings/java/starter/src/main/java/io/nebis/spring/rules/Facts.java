@@ -9,10 +9,9 @@ import java.util.Set;
  * All that decides how an attempt ends, apart from its writes.
  *
  * @param earlierEffect an outside effect may have started that the exit does not show, as in a run before a retry
- * @param guess what the exit means for an {@link Contract#UNDECLARED} method, and otherwise null
  */
 public record Facts(Contract contract, Exit exit, Declaration declaration, TransactionEnd transaction,
-        boolean earlierEffect, Verdict guess, Set<Circumstance> circumstances, Progress progress) {
+        boolean earlierEffect, Set<Circumstance> circumstances, Progress progress) {
     /** What the method can have changed. */
     public enum Contract {
         DATABASE,
@@ -22,8 +21,7 @@ public record Facts(Contract contract, Exit exit, Declaration declaration, Trans
         /** An "external" method before the marked start of its effect. So far it can have changed only rows. */
         BEFORE_EFFECT,
         STEPS,
-        STEPS_WITHOUT_EFFECT,
-        UNDECLARED
+        STEPS_WITHOUT_EFFECT
     }
 
     /** How the method ended. */
@@ -66,19 +64,22 @@ public record Facts(Contract contract, Exit exit, Declaration declaration, Trans
         REFUSAL,
         UNKNOWN,
         DONE,
-        /** The engine decides, with a plug-in or by the request's steps. */
-        LEFT_TO_ENGINE
+        /** The engine decides by the request's steps. */
+        LEFT_TO_ENGINE;
+
+        /** Returns whether the rules follow it. A general rule frees no key by itself. */
+        public boolean decides() {
+            return this != NONE && this != GENERAL_RETRY;
+        }
     }
 
     /** How the transaction in which the method ran has ended. */
     public enum TransactionEnd {
         /** Also if there is none, or if the record does not depend on it. */
         COMMITTED,
-        /** A declared method has rolled its own transaction back, and has still chosen its value. */
+        /** The method has rolled its own transaction back, and has still chosen its value. */
         OWN_ROLLBACK,
         ROLLED_BACK,
-        /** The record was to commit in it. */
-        ATOMIC_ROLLBACK,
         UNDECIDED;
 
         /** Returns whether a value that the method has returned can still be its result. */
@@ -95,11 +96,11 @@ public record Facts(Contract contract, Exit exit, Declaration declaration, Trans
         CANCELLED,
         /** The record could not be written in the method's transaction, which was therefore rolled back. */
         RECORD_NOT_WRITTEN,
-        /** Nothing is known about the value: it comes after the commit, or the defaults do not examine it. */
+        /** Nothing is known about the value, because it comes after the commit. */
         UNEXAMINED_VALUE,
         /** The declaration comes from a list. The engine applies the lists itself, and words its answer by them. */
         LISTED,
-        /** The method declares its effects, and does not accept repeats with {@code on-unknown: retry}. */
+        /** The method does not accept repeats with {@code on-unknown: retry}. */
         MAY_HOLD,
         /** The value is about to commit together with the record. */
         COMMITS_WITH_RECORD,
@@ -123,18 +124,18 @@ public record Facts(Contract contract, Exit exit, Declaration declaration, Trans
 
     /** Creates facts without circumstances. */
     public Facts(Contract contract, Exit exit, Declaration declaration, TransactionEnd transaction,
-            boolean earlierEffect, Verdict guess) {
-        this(contract, exit, declaration, transaction, earlierEffect, guess, Set.of(), Progress.NOT_DECLARED);
+            boolean earlierEffect) {
+        this(contract, exit, declaration, transaction, earlierEffect, Set.of(), Progress.NOT_DECLARED);
     }
 
     /** Returns these facts with another end of the transaction. */
     public Facts after(TransactionEnd end) {
-        return new Facts(contract, exit, declaration, end, earlierEffect, guess, circumstances, progress);
+        return new Facts(contract, exit, declaration, end, earlierEffect, circumstances, progress);
     }
 
     /** Returns these facts for an attempt whose effect has started after all. */
     public Facts afterEffect() {
-        return new Facts(contract, exit, declaration, transaction, true, guess, circumstances, progress);
+        return new Facts(contract, exit, declaration, transaction, true, circumstances, progress);
     }
 
     /** Returns these facts with or without a circumstance. */
@@ -145,13 +146,13 @@ public record Facts(Contract contract, Exit exit, Declaration declaration, Trans
         Set<Circumstance> changed = EnumSet.of(circumstance);
         changed.addAll(circumstances);
         changed.removeIf(one -> one == circumstance && !holds);
-        return new Facts(contract, exit, declaration, transaction, earlierEffect, guess, changed, progress);
+        return new Facts(contract, exit, declaration, transaction, earlierEffect, changed, progress);
     }
 
     /** Returns these facts with another progress. */
     public Facts with(Progress other) {
         return other == progress ? this
-                : new Facts(contract, exit, declaration, transaction, earlierEffect, guess, circumstances, other);
+                : new Facts(contract, exit, declaration, transaction, earlierEffect, circumstances, other);
     }
 
     public boolean has(Circumstance circumstance) {

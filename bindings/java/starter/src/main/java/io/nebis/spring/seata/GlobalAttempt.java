@@ -26,8 +26,6 @@ final class GlobalAttempt {
     private final WitnessTables tables;
     private final ApplicationEventPublisher events;
     private final String traceId;
-    /** The method's writes outside the transaction and its declarations count, and not only the outcome. */
-    private final boolean usesAllFacts;
     private Witness witness;
     private boolean prepared;
     /** Null unless the method has declared that it had no effect, although its transaction commits. */
@@ -38,7 +36,6 @@ final class GlobalAttempt {
         this.tables = tables;
         this.events = events;
         this.traceId = execution.call().attempt().traceId();
-        this.usesAllFacts = execution.method().compat().writes().checksEffectsAfterGlobalRollback();
     }
 
     Execution execution() {
@@ -72,15 +69,14 @@ final class GlobalAttempt {
     }
 
     void prepareValue(Object value) {
-        prepare(usesAllFacts ? execution.returned(value)
-                : execution.evident(Circumstance.UNEXAMINED_VALUE, execution.success(value)));
+        prepare(execution.returned(value));
     }
 
     /** Stores the result in the record, which stays PROCESSING. It throws if the transaction must not commit. */
     void prepare(AttemptEnd end) {
         // A commit counts as a write, because the other branches cannot be seen.
-        Result result = execution.decide(end, usesAllFacts ? Writes.COMMITTED : Writes.UNWATCHED).result();
-        withoutEffect = usesAllFacts && result.certainty() == Certainty.NOT_EXECUTED ? result : null;
+        Result result = execution.decide(end, Writes.COMMITTED).result();
+        withoutEffect = result.certainty() == Certainty.NOT_EXECUTED ? result : null;
         if (withoutEffect == null) {
             execution.call().prepare(result);
             prepared = true;
@@ -89,11 +85,6 @@ final class GlobalAttempt {
 
     boolean hadNoEffect() {
         return withoutEffect != null;
-    }
-
-    /** Describes a value for the case of a rollback, or returns null if the rollback alone decides. */
-    AttemptEnd ifRolledBack(Object value) {
-        return usesAllFacts ? execution.rolledBack(value) : null;
     }
 
     void insert(String key) throws SQLException {
@@ -135,7 +126,7 @@ final class GlobalAttempt {
     /** The attempt's watch has only what was written outside the transaction. */
     private void endAfterRollback(Throwable failure, AttemptEnd end) {
         AttemptEnd undone = withOwnFacts(end).with(Circumstance.GLOBAL_ROLLBACK, true);
-        DecidedEnd decided = usesAllFacts ? execution.decide(undone) : execution.decide(undone, Writes.UNWATCHED);
+        DecidedEnd decided = execution.decide(undone);
         if (decided.action() == Action.HOLD) {
             hold();
         }

@@ -62,7 +62,7 @@ final class JoinedTransaction {
                 attempt.end(Ending.ROLLED_BACK, null, null);
                 return value;
             }
-            described = attempt.ifRolledBack(value);
+            described = attempt.execution().rolledBack(value);
         } catch (Throwable e) {
             failure = e;
             described = execution.failure(e);

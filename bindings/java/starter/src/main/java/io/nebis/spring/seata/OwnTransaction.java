@@ -60,7 +60,7 @@ final class OwnTransaction extends TransactionHookAdapter {
         }
         Ending ending = ending(failure);
         attempt.end(ending, failure, failure != null ? execution.failure(failure)
-                : ending == Ending.ROLLED_BACK ? attempt.ifRolledBack(returned) : null);
+                : ending == Ending.ROLLED_BACK ? execution.rolledBack(returned) : null);
         if (failure == null) {
             return returned;
         }

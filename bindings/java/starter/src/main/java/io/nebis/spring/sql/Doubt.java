@@ -15,17 +15,14 @@ public final class Doubt {
 
     private final SqlStatement statement;
     private final Session session;
-    /** It ran outside a batch, and returned the count 0. */
-    private final boolean countedAlone;
     private final List<Object> identity;
     /** Null until an {@link Inquiry} has ended. */
     private volatile Boolean remains;
 
-    public Doubt(SqlStatement statement, Session session, boolean countedAlone) {
+    public Doubt(SqlStatement statement, Session session) {
         this.statement = statement;
         this.session = session;
-        this.countedAlone = countedAlone;
-        identity = List.of(statement.text(), statement.reach(), countedAlone, session.database());
+        identity = List.of(statement.text(), statement.reach(), session.database());
     }
 
     public SqlStatement statement() {
@@ -52,9 +49,5 @@ public final class Doubt {
     /** Returns a value that is equal for doubts which get the same answer. */
     public List<Object> identity() {
         return identity;
-    }
-
-    public boolean isCountedAlone() {
-        return countedAlone;
     }
 }

@@ -8,8 +8,6 @@ import io.nebis.jni.StepReport;
 import io.nebis.spring.IdempotentException;
 import io.nebis.spring.OutcomeUnknownException;
 import io.nebis.spring.StepFault;
-import io.nebis.spring.effects.DeclaredEffects;
-import io.nebis.spring.effects.Writes;
 import io.nebis.spring.json.ArgumentChanges;
 import io.nebis.spring.method.ExceptionCodec;
 import io.nebis.spring.method.IdempotentMethod;
@@ -57,9 +55,7 @@ public final class StepCall {
             return;
         }
         String problem = "advice has called the step '" + method.name() + "' again after a possible effect";
-        if (method.compat().rules().steps().stops(method.operation(), problem)) {
-            throw (T) (earlier != null ? earlier : new OutcomeUnknownException(problem));
-        }
+        throw (T) (earlier != null ? earlier : new OutcomeUnknownException(problem));
     }
 
     /** Call it in the step's transaction, after its method. Throws if that has changed an entity in vain. */
@@ -72,10 +68,8 @@ public final class StepCall {
         String problem = "the step '" + method.name() + "' has set " + unsaved.getDeclaringClass().getSimpleName() + "."
                 + unsaved.getName() + " without saving it. The entity of a replayed step is detached; pass its id, "
                 + "and load it in this step";
-        if (method.compat().rules().steps().stops(method.operation(), problem)) {
-            interrupt();
-            throw new IdempotentException("misconfigured", problem, 0, null, null);
-        }
+        interrupt();
+        throw new IdempotentException("misconfigured", problem, 0, null, null);
     }
 
     public void recording(Result result) {
@@ -83,14 +77,11 @@ public final class StepCall {
     }
 
     /** The step has run, and the request gets its value or, if {@code failure} is not null, its exception. */
-    public void ran(Answer answer, Throwable failure, Writes writes) {
+    public void ran(Answer answer, Throwable failure) {
         id = answer.stepId();
         matchesRecord = recorded == null || replaysAs(recorded, failure);
         if (failure != null) {
             caller.calledSteps().failed(failure, id, answer.rejected());
-        } else if (writes == Writes.NONE && method.effects() == DeclaredEffects.DATABASE
-                && !method.compat().writes().holdsEffectsOutsideTransaction()) {
-            report(StepReport.WROTE_NOTHING);
         }
     }
 

@@ -53,10 +53,7 @@ public record StepReplay(IdempotentMethod method, ValueCodec values, ExceptionCo
             throw unreadable("its stored value is not a " + values.valueClass().getSimpleName(), e);
         }
         if (!StepArguments.restoreChanges(stored, call.changes())) {
-            String problem = "its changes to its arguments cannot be repeated";
-            if (method.compat().rules().steps().stops(method.operation(), problem)) {
-                throw unreadable(problem, null);
-            }
+            throw unreadable("its changes to its arguments cannot be repeated", null);
         }
         return value;
     }
@@ -64,7 +61,7 @@ public record StepReplay(IdempotentMethod method, ValueCodec values, ExceptionCo
     /** A RejectedException in place of a class that a deploy has removed would pass the request's catch blocks. */
     private Throwable storedException() {
         Throwable failure = exceptions.decode(answer.response());
-        if (method.compat().rules().steps().isEnforced() && ExceptionCodec.isStandIn(failure, answer.response())) {
+        if (ExceptionCodec.isStandIn(failure, answer.response())) {
             throw unreadable("the class of its stored exception is missing", null);
         }
         return failure;

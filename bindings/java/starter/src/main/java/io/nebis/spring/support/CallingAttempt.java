@@ -5,7 +5,4 @@ package io.nebis.spring.support;
 public interface CallingAttempt {
     /** A call that may have an effect is about to be sent. Throws if the method must not make one. */
     void beforeKeyedCall(String destination);
-
-    /** Such a call has succeeded. */
-    void keyedCallSucceeded();
 }

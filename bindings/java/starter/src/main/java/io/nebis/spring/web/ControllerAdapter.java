@@ -71,8 +71,7 @@ public final class ControllerAdapter implements HandlerAdapter, Ordered {
             ReceivedRequest received =
                     use == BodyUse.NONE ? null : new ReceivedRequest(original, use == BodyUse.STREAM);
             request = received == null ? original : received.request();
-            exchange = new ServletExchange(method, adapter, request, received,
-                    protection.usesDeclaredRepeatRules() ? advice.obtain() : ServletExchange.ApplicationAdvice.NONE);
+            exchange = new ServletExchange(method, adapter, request, received, advice.obtain());
             request.setAttribute(ServletExchange.ATTRIBUTE, exchange);
         }
         CapturedResponse response = exchange.dispatch(real);
@@ -85,7 +84,7 @@ public final class ControllerAdapter implements HandlerAdapter, Ordered {
             if (!exchange.isReplaced()) {
                 exchange.abandon();
                 response.release();
-                if (protection.usesDeclaredRepeatRules() && exchange.wasCalled() && looksLikeLostClient(failure)) {
+                if (exchange.wasCalled() && looksLikeLostClient(failure)) {
                     real.setStatus(HttpServletResponse.SC_INTERNAL_SERVER_ERROR);
                 }
                 throw failure;
@@ -110,8 +109,7 @@ public final class ControllerAdapter implements HandlerAdapter, Ordered {
         try {
             return adapter.handle(request, exchange.response(), method);
         } catch (Exception invalid) {
-            if (!Handlers.isValidationFailure(invalid) || !protection.usesDeclaredRepeatRules()
-                    || !exchange.restartForReplay()) {
+            if (!Handlers.isValidationFailure(invalid) || !exchange.restartForReplay()) {
                 throw invalid;
             }
             try {

@@ -8,9 +8,6 @@ public interface ProtectedHandler {
     /** Returns what is needed of the request. */
     BodyUse bodyUse();
 
-    /** Returns whether advice, validators and repeats are treated as for a method that declares its effects. */
-    boolean usesDeclaredRepeatRules();
-
     /** Returns whether a call with these arguments has a record that answers it. It claims nothing, and blocks. */
     boolean isRepeat(MethodInvocation call, ControllerExchange exchange);
 }

@@ -67,10 +67,8 @@ final class ServletExchange implements ControllerExchange {
     /** The body after the application's advice; empty until one is written. */
     private volatile Optional<Object> written = Optional.empty();
 
-    /** Which kinds of body advice the application has, and the method's rules take into account. */
-    record ApplicationAdvice(boolean onRequests, boolean onResponses) {
-        static final ApplicationAdvice NONE = new ApplicationAdvice(false, false);
-    }
+    /** Which kinds of body advice the application has. */
+    record ApplicationAdvice(boolean onRequests, boolean onResponses) { }
 
     /** {@code received} is null unless the method hashes what the client sent. */
     ServletExchange(HandlerMethod handler, HandlerAdapter adapter, HttpServletRequest request,
