@@ -28,12 +28,7 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 /** Starts small applications with only the auto-configurations that a test names. */
 public final class Applications {
     public static final String MEMORY = "nebis.idempotent.datasources.primary.driver=memory";
-    public static final String NEWEST_DEFAULTS = "nebis.idempotent.defaults=0.4";
-    /** The newest defaults that accept a method without effects, a mode or a window. */
-    public static final String GUESSING_DEFAULTS = "nebis.idempotent.defaults=0.3";
     public static final String EXTERNAL = "nebis.idempotent.effects=external";
-    public static final String UNDECLARED = "nebis.idempotent.effects=undeclared";
-    public static final String OLDEST_DEFAULTS = "nebis.idempotent.defaults=0.2";
     public static final String PER_CALLER = "nebis.idempotent.scope=caller";
     public static final String CREATE_SCHEMA = "nebis.idempotent.datasources.primary.create-schema=true";
 
@@ -56,7 +51,7 @@ public final class Applications {
     public static SpringApplicationBuilder builder(Class<?>... sources) {
         return new SpringApplicationBuilder(sources).sources(Starter.class, Payments.class).web(WebApplicationType.NONE)
                 .bannerMode(Banner.Mode.OFF).logStartupInfo(false).registerShutdownHook(false)
-                .properties(NEWEST_DEFAULTS, EXTERNAL).initializers(Applications::addPatience);
+                .properties(EXTERNAL).initializers(Applications::addPatience);
     }
 
     /** Gives a store on a busy machine more time. A test about a limit sets it, and then keeps its own value. */

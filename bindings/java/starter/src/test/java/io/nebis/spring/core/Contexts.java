@@ -23,11 +23,14 @@ final class Contexts {
         NebisEngineAutoConfiguration.class, IdempotentConfiguration.class})
     static class Starter { }
 
-    static SpringApplicationBuilder of(Class<?>... beans) {
+    static SpringApplicationBuilder withoutEffects(Class<?>... beans) {
         return new SpringApplicationBuilder(beans).sources(Starter.class).web(WebApplicationType.NONE)
                 .bannerMode(Banner.Mode.OFF).logStartupInfo(false).registerShutdownHook(false)
-                .properties(Applications.NEWEST_DEFAULTS, Applications.EXTERNAL)
                 .initializers(Applications::addPatience);
+    }
+
+    static SpringApplicationBuilder of(Class<?>... beans) {
+        return withoutEffects(beans).properties(Applications.EXTERNAL);
     }
 
     static SpringApplicationBuilder inMemory(Class<?>... beans) {

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import io.nebis.jni.NativeEngine;
 import io.nebis.spring.Idempotent;
 import io.nebis.spring.IdempotentException;
 import io.nebis.spring.NotExecutedException;
@@ -93,16 +92,9 @@ class DeclarationsTest {
     }
 
     @Test
-    void undeclaredMethodsAreListedOnceOrStopTheStart(CapturedOutput log) {
+    void oneErrorListsAllMethodsWithoutEffects() {
         String list = "change: " + Undeclared.class.getName() + ".pay(), " + Undeclared.class.getName() + ".refund().";
-        try (var context = Contexts.inMemory(Undeclared.class)
-                .properties(Applications.GUESSING_DEFAULTS, Applications.UNDECLARED).run()) {
-            assertThat(context.getBean(NativeEngine.class).metrics().lines())
-                    .filteredOn(line -> line.endsWith("rule=\"requires_effects\"} 1")).hasSize(2);
-        }
-        assertThat(log.getOut()).containsOnlyOnce("requires_effects").contains("nebis.idempotent.defaults=0.4");
-        assertThat(log.getOut()).containsOnlyOnce("do not say what they change").contains(list);
-        assertThat(Applications.failure(Contexts.inMemory(Undeclared.class).properties(Applications.UNDECLARED)))
+        assertThat(Applications.failure(Contexts.withoutEffects(Undeclared.class).properties(Applications.MEMORY)))
                 .contains(list, "effects = \"database\"", "effects = \"external\"");
     }
 

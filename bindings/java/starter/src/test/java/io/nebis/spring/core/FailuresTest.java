@@ -14,7 +14,6 @@ import io.nebis.spring.NotExecutedException;
 import io.nebis.spring.OutcomeUnknownException;
 import io.nebis.spring.RejectedException;
 import io.nebis.spring.RepeatSubmitException;
-import io.nebis.spring.boot.Applications;
 import jakarta.validation.ConstraintViolationException;
 import jakarta.validation.constraints.Positive;
 import java.io.IOException;
@@ -139,7 +138,6 @@ class FailuresTest {
     @BeforeAll
     static void start() {
         context = Contexts.perCaller(Service.class, Beans.class).properties("nebis.idempotent.mode=execute",
-                Applications.UNDECLARED,
                 "forgeadmin.idempotent.retryable-exceptions[0]=org.springframework.dao.DataAccessException",
                 "forgeadmin.idempotent.retryable-exceptions[1]=java.util.concurrent.TimeoutException",
                 "forgeadmin.idempotent.operations.classified.exception-classifier=stateIsRetryable").run();

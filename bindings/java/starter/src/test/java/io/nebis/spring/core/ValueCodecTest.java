@@ -304,8 +304,8 @@ class ValueCodecTest {
 
     @Test
     void aChangedReplayIsNoticed() throws IOException {
-        ValueCodec old = new ValueCodec(method("price"), Methods.class, json, true);
-        assertThat(old.replaysEqually(PRICE, old.encode(PRICE))).isFalse();
+        byte[] asJson = json.codec(Price.class, Methods.class).write(PRICE);
+        assertThat(codec("price").replaysEqually(PRICE, new Response(200, List.of(), asJson))).isFalse();
         assertThat(codec("any").replaysEqually(new Doubling(1), codec("any").encode(new Doubling(1)))).isFalse();
     }
 
@@ -316,14 +316,12 @@ class ValueCodecTest {
     }
 
     @Test
-    void valuesOfRelease020AreReadAndWritten() throws IOException {
+    void valuesOfRelease020AreRead() throws IOException {
         Book book = new Book(5, LocalDate.of(2026, 1, 2));
         Response old = stored("{\"book_id\":5,\"day\":\"2026-01-02\"}",
                 new Header("Nebis-Class", "io.nebis.spring.core.ValueCodecTest$Book"));
         assertThat(codec("item").decode(old)).isEqualTo(book);
         assertThat(codec("item").replaysEqually(book, old)).isTrue();
-        assertThat(new ValueCodec(method("item"), Methods.class, json, true).encode(book)).usingRecursiveComparison()
-                .isEqualTo(old);
     }
 
     @Test
@@ -344,13 +342,11 @@ class ValueCodecTest {
     }
 
     @Test
-    void exceptionsOfRelease020AreReadAndWritten() {
+    void exceptionsOfRelease020AreRead() {
         Response old = stored("declined", new Header("Nebis-Exception", "io.nebis.spring.core.ValueCodecTest$Declined"),
                 new Header("Nebis-Field-code", "Mw=="), new Header("Nebis-Field-detail", "Imki"));
         ClassLoader loader = getClass().getClassLoader();
         assertThat(new ExceptionCodec(json, loader).decode(old)).extracting("code", "detail").containsExactly(3, "i");
-        assertThat(new ExceptionCodec(json, loader, true).encode(new Declined(3, "i")).headers())
-                .isEqualTo(old.headers());
     }
 
     @SuppressWarnings("unchecked")

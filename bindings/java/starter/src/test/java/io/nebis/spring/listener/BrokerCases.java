@@ -46,7 +46,7 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 abstract class BrokerCases {
     static final Duration PATIENCE = Duration.ofSeconds(60);
     /** With these, a message whose outcome is unknown waits in place, and failures go to the container. */
-    static final String OLD_DEFAULTS = Applications.OLDEST_DEFAULTS;
+    static final String OLD_DEFAULTS = "nebis.listeners.on-unknown=hold";
 
     /** The topic or queue, and the consumer group. */
     final String destination = "test-" + UUID.randomUUID();
@@ -114,7 +114,6 @@ abstract class BrokerCases {
                     "nebis.idempotent.brokers." + broker + ".retry.max-delay-millis=40");
         }
         return application.sources(Listeners.class).properties(Applications.CREATE_SCHEMA,
-                Applications.GUESSING_DEFAULTS, Applications.UNDECLARED,
                 "destination=" + destination, "nebis.idempotent.duplicate-handler=return",
                 "nebis.connections=application", "spring.datasource.url=" + recordsUrl())
                 .properties(properties)
@@ -277,7 +276,7 @@ abstract class BrokerCases {
         effects.nextRun.put("busy", () -> {
             throw new NotExecutedException("the bank is closed");
         });
-        try (var context = start(plainApplication(), Applications.NEWEST_DEFAULTS, Applications.EXTERNAL)) {
+        try (var context = start(plainApplication())) {
             sendFailing("lost", "busy");
             awaitParked("outcome-unknown");
             await().atMost(PATIENCE).untilAsserted(() -> assertThat(effects.done).containsExactly("busy"));
@@ -292,7 +291,7 @@ abstract class BrokerCases {
         String table = "t" + UUID.randomUUID().toString().substring(0, 8);
         new JdbcTemplate(database).execute("CREATE TABLE " + table + " (id INT)");
         try (var context = start(plainApplication().initializers(starting -> ((GenericApplicationContext) starting)
-                        .registerBean(DataSource.class, () -> database)), Applications.NEWEST_DEFAULTS,
+                        .registerBean(DataSource.class, () -> database)),
                 "nebis.idempotent.effects=database", "nebis.connections=native",
                 "nebis.idempotent.datasources.primary.url=" + recordsUrl())) {
             JdbcTemplate jdbc = new JdbcTemplate(context.getBean(DataSource.class));

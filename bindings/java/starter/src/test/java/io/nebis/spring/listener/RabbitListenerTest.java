@@ -229,8 +229,7 @@ class RabbitListenerTest extends BrokerCases {
         });
         loseReplyOf("c");
         try (var context = start(Applications.builder(InSteps.class, Steps.class, Rabbit.class)
-                .properties("spring.rabbitmq.addresses=" + address),
-                Applications.NEWEST_DEFAULTS, Applications.EXTERNAL)) {
+                .properties("spring.rabbitmq.addresses=" + address))) {
             send("a b c d");
             awaitParked("outcome-unknown");
             awaitDone("a", "b");

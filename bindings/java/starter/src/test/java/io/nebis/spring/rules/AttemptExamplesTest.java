@@ -31,7 +31,7 @@ class AttemptExamplesTest {
     private static Facts facts(Exit exit, String differences) {
         List<String> words = List.of(differences.split(" "));
         return new Facts(pick(words, Contract.DATABASE), exit, pick(words, Declaration.NONE),
-                pick(words, TransactionEnd.COMMITTED), words.contains("earlierEffect"), null,
+                pick(words, TransactionEnd.COMMITTED), words.contains("earlierEffect"),
                 Arrays.stream(Circumstance.values()).filter(one -> words.contains(one.name()))
                         .collect(Collectors.toSet()), pick(words, Progress.NOT_DECLARED));
     }
@@ -91,7 +91,7 @@ class AttemptExamplesTest {
         SUCCESS | COMMITTED | Progress.OVERRUN | STORE | DONE
         """)
     void decides(Exit exit, Writes writes, String differences, Action action, Certainty certainty) {
-        assertThat(AttemptRules.NEWEST.decide(facts(exit, differences), writes))
+        assertThat(AttemptRules.decide(facts(exit, differences), writes))
                 .returns(action, Decision::action).returns(certainty, Decision::certainty);
     }
 
@@ -106,8 +106,8 @@ class AttemptExamplesTest {
     @Test
     void aFailureAsksAboutItsWritesAndRulesItsEffectOut() {
         Facts failure = facts(Exit.EXCEPTION, "Contract.BEFORE_EFFECT");
-        assertThat(AttemptRules.NEWEST.dependsOnWrites(failure)).isTrue();
-        Decision frees = AttemptRules.NEWEST.decide(failure, Writes.NONE);
+        assertThat(AttemptRules.dependsOnWrites(failure)).isTrue();
+        Decision frees = AttemptRules.decide(failure, Writes.NONE);
         assertThat(AttemptRules.needsEffectRuledOut(failure, frees)).isTrue();
     }
 }

@@ -22,23 +22,22 @@ import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 
-/** States each rule as a property, and checks it for every combination of the facts, the writes and the defaults. */
+/** States each rule as a property, and checks it for every combination of the facts and the writes. */
 class AttemptRulesTest {
-    private static final Verdict GUESS = Verdict.ifWritten(Certainty.UNLISTED, Certainty.REJECTED, Certainty.UNKNOWN);
     private static final Set<Contract> ONLY_ROWS =
             Set.of(Contract.DATABASE, Contract.DATABASE_STEP, Contract.BEFORE_EFFECT);
     private static final Set<Contract> WITH_STEPS = Set.of(Contract.STEPS, Contract.STEPS_WITHOUT_EFFECT);
     private static final Set<Exit> RETURNED_FAILURES = Set.of(Exit.FAILURE_VALUE, Exit.ERROR_STATUS, Exit.RETRY_STATUS);
     private static final List<Case> ALL = allCases();
 
-    private record Case(AttemptRules rules, Contract contract, Exit exit, Declaration declaration,
-            TransactionEnd transaction, boolean earlierEffect, Writes writes) {
+    private record Case(Contract contract, Exit exit, Declaration declaration, TransactionEnd transaction,
+            boolean earlierEffect, Writes writes) {
         Facts facts(Declaration declared) {
-            return new Facts(contract, exit, declared, transaction, earlierEffect, GUESS);
+            return new Facts(contract, exit, declared, transaction, earlierEffect);
         }
 
         Certainty result() {
-            return rules.decide(facts(declaration), writes).certainty();
+            return AttemptRules.decide(facts(declaration), writes).certainty();
         }
 
         boolean isPlain() {
@@ -52,14 +51,13 @@ class AttemptRulesTest {
 
     private static List<Case> allCases() {
         List<Case> all = new ArrayList<>();
-        for (int flags = 0; flags < 16; flags++) {
-            AttemptRules rules = new AttemptRules((flags & 1) != 0, (flags & 2) != 0, (flags & 4) != 0);
+        for (boolean earlierEffect : List.of(false, true)) {
             for (Contract contract : Contract.values()) {
                 for (Exit exit : Exit.values()) {
                     for (Declaration declaration : Declaration.values()) {
                         for (TransactionEnd transaction : TransactionEnd.values()) {
                             for (Writes writes : Writes.values()) {
-                                all.add(new Case(rules, contract, exit, declaration, transaction, flags >= 8, writes));
+                                all.add(new Case(contract, exit, declaration, transaction, earlierEffect, writes));
                             }
                         }
                     }
@@ -90,14 +88,14 @@ class AttemptRulesTest {
                 Certainty.UNKNOWN, Declaration.DONE, Certainty.DONE).forEach((declaration, certainty) ->
                         expect(certainty, one -> one.declaration == declaration && one.isUncommittedException()
                                 && !one.earlierEffect && one.transaction != TransactionEnd.UNDECIDED));
-        check(one -> one.rules.freesWithoutEffect() && !one.exit.isValue()
+        check(one -> !one.exit.isValue()
                 && Set.of(Declaration.REFUSAL, Declaration.UNKNOWN).contains(one.declaration),
                 one -> one.result() != Certainty.NOT_EXECUTED);
     }
 
     @Test
     void aFailureWithoutAnEffectFreesTheKeyWhetherThrownOrReturned() {
-        Predicate<Case> applies = one -> one.isPlain() && one.rules.freesWithoutEffect();
+        Predicate<Case> applies = Case::isPlain;
         expect(Certainty.NOT_EXECUTED, applies.and(one -> ONLY_ROWS.contains(one.contract) && one.writes == Writes.NONE)
                 .and(one -> !one.facts(Declaration.NONE).keepsValue()
                         || RETURNED_FAILURES.contains(one.exit) && one.contract != Contract.DATABASE_STEP));
@@ -108,27 +106,23 @@ class AttemptRulesTest {
     /** The engine keeps a request open whose steps had an effect, whatever it is told. */
     @Test
     void nothingElseFreesAKey() {
-        check(one -> one.result() == Certainty.NOT_EXECUTED && one.rules.limitsGeneralRules(),
+        check(one -> one.result() == Certainty.NOT_EXECUTED,
                 one -> Set.of(Declaration.MARKED_NOT_EXECUTED, Declaration.RETRY).contains(one.declaration)
                         || one.writes == Writes.NONE && ONLY_ROWS.contains(one.contract)
                         || one.contract == Contract.STEPS_WITHOUT_EFFECT && RETURNED_FAILURES.contains(one.exit)
-                        || one.contract == Contract.STEPS && one.exit == Exit.RETRY_STATUS
-                        || one.contract == Contract.UNDECLARED && (one.writes == Writes.NONE
-                                || one.writes == Writes.UNWATCHED
-                                && one.transaction == TransactionEnd.ATOMIC_ROLLBACK));
+                        || one.contract == Contract.STEPS && one.exit == Exit.RETRY_STATUS);
     }
 
     @Test
-    void aGeneralRetryCountsAsNoneAndUnderOlderDefaultsAsTheMethodsOwn() {
-        check(one -> one.declaration == Declaration.GENERAL_RETRY, one -> one.result() == one.rules.decide(
-                one.facts(one.rules.limitsGeneralRules() ? Declaration.NONE : Declaration.RETRY), one.writes)
-                .certainty());
+    void aGeneralRetryCountsAsNone() {
+        check(one -> one.declaration == Declaration.GENERAL_RETRY,
+                one -> one.result() == AttemptRules.decide(one.facts(Declaration.NONE), one.writes).certainty());
     }
 
     @Test
     void aCommittedSuccessIsFinalAndAnUndoneValueNeverIs() {
         expect(Certainty.DONE, one -> one.isPlain() && one.exit == Exit.SUCCESS
-                && one.transaction == TransactionEnd.COMMITTED && one.contract != Contract.UNDECLARED);
+                && one.transaction == TransactionEnd.COMMITTED);
         check(one -> one.exit.isValue() && !one.transaction.keepsValue(), one -> one.result() != Certainty.DONE);
     }
 
@@ -142,8 +136,8 @@ class AttemptRulesTest {
     /** Checks a property of the decision for the attempts that have these circumstances. */
     private static void checkWith(Set<Circumstance> circumstances, Progress progress, Predicate<Case> premise,
             BiPredicate<Case, Decision> conclusion) {
-        check(premise, one -> conclusion.test(one, one.rules.decide(new Facts(one.contract, one.exit, one.declaration,
-                one.transaction, one.earlierEffect, GUESS, circumstances, progress), one.writes)));
+        check(premise, one -> conclusion.test(one, AttemptRules.decide(new Facts(one.contract, one.exit,
+                one.declaration, one.transaction, one.earlierEffect, circumstances, progress), one.writes)));
     }
 
     private static void checkWith(Set<Circumstance> circumstances, BiPredicate<Case, Decision> conclusion) {
@@ -186,13 +180,13 @@ class AttemptRulesTest {
                         decision.action() == (Action.of(one.result()) == Action.STORE ? Action.STORE : Action.FREE));
         checkWith(Set.of(Circumstance.GLOBAL_ROLLBACK, Circumstance.MAY_HOLD), Progress.NOT_DECLARED,
                 one -> one.result() != Certainty.UNLISTED, (one, decision) -> decision.action() == Action.HOLD
-                        == (one.rules.freesWithoutEffect() && one.result() == Certainty.UNKNOWN));
+                        == (one.result() == Certainty.UNKNOWN));
         checkWith(Set.of(Circumstance.GLOBAL_ROLLBACK, Circumstance.MAY_HOLD, Circumstance.PREPARED),
-                Progress.NOT_DECLARED, one -> one.rules.freesWithoutEffect() && one.result() == Certainty.REJECTED,
+                Progress.NOT_DECLARED, one -> one.result() == Certainty.REJECTED,
                 (one, decision) -> decision.action() == Action.HOLD);
         checkWith(Set.of(Circumstance.GLOBAL_UNDECIDED, Circumstance.MAY_HOLD), (one, decision) ->
                 decision.action() == Action.HOLD
-                        == (one.rules.freesWithoutEffect() && one.declaration == Declaration.UNKNOWN));
+                        == (one.declaration == Declaration.UNKNOWN));
     }
 
     @Test
@@ -262,7 +256,7 @@ class AttemptRulesTest {
                 && one.transaction == TransactionEnd.COMMITTED;
         expect(Certainty.UNKNOWN, withSteps.and(one -> one.exit == Exit.TEMPORARY_EXCEPTION));
         expect(Certainty.NOT_EXECUTED,
-                withSteps.and(one -> one.exit == Exit.RETRY_STATUS && one.rules.retriesStepsByStatus()));
+                withSteps.and(one -> one.exit == Exit.RETRY_STATUS));
     }
 
     @Test
@@ -285,7 +279,7 @@ class AttemptRulesTest {
 
     @Test
     void theServerIsAskedWheneverItsAnswerMatters() {
-        check(one -> one.writes != Writes.UNWATCHED && !one.rules.dependsOnWrites(one.facts(one.declaration)),
-                one -> one.result() == one.rules.decide(one.facts(one.declaration), Writes.NONE).certainty());
+        check(one -> one.writes != Writes.UNWATCHED && !AttemptRules.dependsOnWrites(one.facts(one.declaration)),
+                one -> one.result() == AttemptRules.decide(one.facts(one.declaration), Writes.NONE).certainty());
     }
 }

@@ -32,17 +32,18 @@ import org.junit.jupiter.api.Test;
  * of each fact for as long as all its cases end alike.
  */
 class DecisionTableTest {
-    private static final Path TABLE = Path.of("src/main/java/io/nebis/spring/rules/decisions.md");
+    private static final Path TABLE = Path.of("src/test/java/io/nebis/spring/rules/decisions.md");
     private static final List<List<Object>> FACTS = List.of(
-            List.of(Stream.of(Contract.values()).filter(one -> one != Contract.UNDECLARED).toArray()),
-            List.of((Object[]) Exit.values()), List.of((Object[]) TransactionEnd.values()),
-            List.of((Object[]) Writes.values()));
+            List.of((Object[]) Contract.values()), List.of((Object[]) Exit.values()),
+            List.of((Object[]) TransactionEnd.values()), List.of((Object[]) Writes.values()));
+    /** Rows name this pair in place of the other two ends. */
+    private static final List<Object> KEEPING_VALUE = List.of(TransactionEnd.COMMITTED, TransactionEnd.OWN_ROLLBACK);
     private static final String INTRODUCTION = """
             # How an attempt ends
 
             `DecisionTableTest` generates this file from `AttemptRules`; run it with `-Dnebis.update=true`.
-            It is for the newest `defaults`, declared effects and `on-unknown: hold`.
-            [Facts](Facts.java) and [Decision](Decision.java) explain the names.
+            It is for `on-unknown: hold`. `Facts` and `Decision` in
+            [the rules' package](../../../../../../main/java/io/nebis/spring/rules) explain the names.
 
             Every row is true by itself, so a case may match several. The first table is for an attempt without
             further facts. Each later one has the rows that its fact changes.
@@ -64,7 +65,7 @@ class DecisionTableTest {
         all.put("An earlier effect", Facts::afterEffect);
         for (Declaration declaration : Declaration.values()) {
             all.put("The declaration " + declaration, facts -> new Facts(facts.contract(), facts.exit(), declaration,
-                    facts.transaction(), false, null, facts.circumstances(), facts.progress()));
+                    facts.transaction(), false, facts.circumstances(), facts.progress()));
         }
         for (Progress progress : Progress.values()) {
             all.put("The progress " + progress, facts -> facts.with(progress));
@@ -79,8 +80,8 @@ class DecisionTableTest {
 
     private static String outcome(List<Object> one, UnaryOperator<Facts> change) {
         Facts facts = new Facts((Contract) one.get(0), (Exit) one.get(1), Declaration.NONE, (TransactionEnd) one.get(2),
-                false, null).with(Circumstance.MAY_HOLD, true);
-        Decision decision = AttemptRules.NEWEST.decide(change.apply(facts), (Writes) one.get(3));
+                false).with(Circumstance.MAY_HOLD, true);
+        Decision decision = AttemptRules.decide(change.apply(facts), (Writes) one.get(3));
         return decision.action() + (decision.certainty() == Certainty.REJECTED ? " as a refusal" : "");
     }
 
@@ -132,7 +133,7 @@ class DecisionTableTest {
         if (others.isEmpty()) {
             return "any";
         }
-        boolean namesOthers = others.size() < chosen.size();
+        boolean namesOthers = others.size() < chosen.size() || others.equals(KEEPING_VALUE);
         return (namesOthers ? others : chosen).stream().map(Object::toString)
                 .collect(Collectors.joining(", ", namesOthers ? "all but " : "", ""));
     }
