@@ -14,7 +14,6 @@ public final class Request {
     private static final int HEADERS_ARE_NEW = 4;
     private static final int MARKS_WRITES = 8;
     private static final int RECEIVED_IS_NEW = 16;
-    private static final int SPRING_KEY_CHANGED = 32;
 
     private final List<Header> headers = new ArrayList<>();
     private final List<Header> fields = new ArrayList<>();
@@ -52,7 +51,6 @@ public final class Request {
     /** Sets the key that an earlier release gives the request, if it differs, so that its record still answers. */
     public Request previousKey(String value) {
         previousKey = value;
-        flags |= SPRING_KEY_CHANGED;
         return this;
     }
 

@@ -130,7 +130,7 @@ class SqlStatementTest {
     }
 
     private static Doubt doubt(String sql, SqlDialect dialect) {
-        return new Doubt(SqlStatement.of(sql, dialect), new Session(dialect, "shop"), false);
+        return new Doubt(SqlStatement.of(sql, dialect), new Session(dialect, "shop"));
     }
 
     private static ReadOnlyFunctions readOnly(String names) {
