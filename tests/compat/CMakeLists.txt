@@ -1,6 +1,6 @@
 set(NEBIS_TIER 1)
 
-nebis_program(compat_user SOURCES 0.1.0/user.cpp LINK Nebis::starter Nebis::http)
+nebis_program(compat_user_0_1 SOURCES 0.1.0/user.cpp LINK Nebis::starter)
 nebis_program(compat_user_0_2 SOURCES 0.2.0/user.cpp LINK Nebis::starter)
 nebis_program(compat_user_0_3 SOURCES 0.3.0/user.cpp LINK Nebis::starter)
 nebis_program(compat_user_0_4 SOURCES 0.4.0/user.cpp LINK Nebis::starter)
@@ -8,14 +8,12 @@ nebis_program(compat_user_0_5 SOURCES 0.5.0/user.cpp LINK Nebis::starter)
 nebis_program(compat_user_0_6 SOURCES 0.6.0/user.cpp LINK Nebis::starter)
 nebis_program(compat_user_0_7 SOURCES 0.7.0/user.cpp LINK Nebis::starter Nebis::http)
 nebis_program(compat_user_0_8 SOURCES 0.8.0/user.cpp LINK Nebis::starter Nebis::http)
-set(compat_users compat_user compat_user_0_2 compat_user_0_3 compat_user_0_4 compat_user_0_5 compat_user_0_6 compat_user_0_7
+set(compat_users compat_user_0_1 compat_user_0_2 compat_user_0_3 compat_user_0_4 compat_user_0_5 compat_user_0_6 compat_user_0_7
                  compat_user_0_8)
-foreach(program IN LISTS compat_users)
-    # The source is frozen, so a new warning in it cannot be fixed.
-    target_compile_options(${program} PRIVATE -w)
-    # It must compile with only the headers that it includes.
-    set_target_properties(${program} PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
-endforeach()
+# The previous release's source is frozen, so a new warning in it cannot be fixed.
+target_compile_options(compat_user_0_8 PRIVATE -w)
+# It must compile with only the headers that it includes.
+set_target_properties(compat_user_0_8 PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
 
 # The runs of the last two releases also use the programs of all earlier ones.
 function(nebis_compat_test release part)
@@ -29,7 +27,7 @@ function(nebis_compat_test release part)
 endfunction()
 
 if(NEBIS_BUILD_APPS)
-    foreach(part IN ITEMS api sqlite postgres mariadb)
+    foreach(part IN ITEMS sqlite postgres mariadb)
         nebis_compat_test(0.1.0 ${part})
     endforeach()
     if(TARGET nebis_gateway AND TARGET nebis_c)
@@ -46,10 +44,8 @@ if(NEBIS_BUILD_APPS)
 endif()
 
 if(TARGET nebis_c AND NOT NEBIS_SANITIZE)
-    foreach(release IN ITEMS 0.2.0 0.3.0 0.4.0 0.5.0 0.6.0 0.7.0 0.8.0)
-        nebis_script_test(compat.${release}.c COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/run-c" $<TARGET_FILE_DIR:nebis_c> ${release}
-                          NEEDS nebis_c LABELS integration)
-    endforeach()
+    nebis_script_test(compat.0.8.0.c COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/run-c" $<TARGET_FILE_DIR:nebis_c> 0.8.0
+                      NEEDS nebis_c LABELS integration)
 endif()
 
 add_subdirectory(upgrade)

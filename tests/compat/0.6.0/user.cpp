@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A program as it was written against Nebis 0.6.0. It uses what that release added: undo steps, standing effects, and
+// A program for the records of release 0.6.0. It uses what that release added: undo steps, standing effects, and
 // keys that are held after a rollback.
 //
 //   user write|verify CONFIG [a.b=c ...] datasource-name=primary|pg|maria

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A gateway with receipts, as it was set up for Nebis 0.7.0, in front of a Django and two Express services.
+"""A gateway with receipts for the records of release 0.7.0, in front of a Django and two Express services.
 
 usage: receipts_user.py NEBIS_PROGRAM write|verify CONFIG [a.b=c ...]
 The PG* variables name the database, in which each service has a schema.

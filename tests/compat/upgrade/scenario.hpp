@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-/// Requests whose key or hash differs between release 0.1.0 and later ones. This file compiles against both.
+/// Requests whose key or hash differs between release 0.1.0 and later ones. That release sent each once, with id 1.
 namespace upgrade {
 
 struct Pay {

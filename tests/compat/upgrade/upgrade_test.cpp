@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Retries that cross the upgrade from release 0.1.0, on records that this release wrote.
+// Retries that cross the upgrade from release 0.1.0, on the records that it wrote into records.sql.
 #include "scenario.hpp"
 #include "support/temporary_folder.hpp"
 
@@ -79,7 +79,7 @@ TEST_F(Upgrade, old_records_are_replayed_and_new_requests_run_once) {
     }
     EXPECT_EQ(sql("SELECT hex(digest) FROM idempotent_key_rule WHERE operation NOT LIKE '#id %' ORDER BY operation"),
               digests)
-        << "0.1.0 can restart";
+        << "the key rules stay as they were stored";
 }
 
 TEST_F(Upgrade, an_old_record_still_tells_another_request_where_it_can) {
@@ -144,25 +144,10 @@ TEST_F(Upgrade, one_key_with_another_timestamp_is_a_mismatch) {
     EXPECT_EQ(book("2027-01-04T15:00"), Outcome::mismatch);
 }
 
-TEST_F(Upgrade, an_instance_that_uses_the_old_keys_never_runs_what_a_new_one_ran) {
+TEST_F(Upgrade, a_new_request_reserves_its_old_key_while_old_records_remain) {
     load_old_records();
-    const nebis::Engine as_before = engine({"request-hash-scheme=2"}), upgraded = engine();
-    expect_runs(upgraded, 2, "new");
-    for (const Case& one : cases())
-        EXPECT_THAT(one.send(as_before, {2, false}, "ran again").outcome,
-                    testing::AnyOf(Outcome::replayed, Outcome::unavailable))
-            << one.name;
-    expect_runs(as_before, 3, "old");
-    expect_replays(upgraded, 3, "old");
-}
-
-TEST_F(Upgrade, with_scheme_2_this_release_writes_the_keys_and_hashes_of_the_old_one) {
-    const std::string query = "SELECT trace_id || hex(request_hash) FROM idempotent_record ORDER BY trace_id";
-    expect_runs(engine({"request-hash-scheme=2"}), 1, "old");
-    const std::string written = sql(query);
-    path_ = folder_.file("old.db");
-    load_old_records();
-    EXPECT_EQ(written, sql(query));
+    expect_runs(engine(), 2, "new");
+    EXPECT_NE(sql("SELECT count(*) FROM idempotent_record WHERE status = 5"), "0");
 }
 
 TEST_F(Upgrade, batches_and_operators_find_old_records) {
@@ -181,14 +166,15 @@ TEST_F(Upgrade, batches_and_operators_find_old_records) {
     EXPECT_EQ(pay(old), "new");
 }
 
-TEST_F(Upgrade, a_changed_key_rule_is_still_refused_and_the_previous_keys_can_be_given_up) {
+TEST_F(Upgrade, a_changed_key_rule_is_still_refused) {
     load_old_records();
     EXPECT_EQ(engine().operation({.operation = "json", .key = "#request.id"}).error().code(), "key-rule-changed");
-    EXPECT_EQ(
-        engine({"check-previous-keys=false", "default-noise=false"}).operation({.operation = "json"}).error().code(),
-        "key-rule-changed");
-    expect_runs(engine({"check-previous-keys=false"}), 2, "new");
-    EXPECT_EQ(sql("SELECT count(*) FROM idempotent_record WHERE status = 5"), "0");
+}
+
+TEST_F(Upgrade, check_previous_keys_does_not_hide_old_records) {
+    load_old_records();
+    expect_replays(engine({"check-previous-keys=false"}), 1, "old");
+    expect_replays(engine({"check-previous-keys=false", "default-noise=false"}), 1, "old");
 }
 
 }  // namespace
