@@ -21,12 +21,12 @@ def has_channel_rights(program: str) -> bool:
 
 def documented_users(program: str, cluster: bool = False) -> list[list[str]]:
     """The arguments of one `user` directive for each user."""
-    drivers, older = "docs/reference/drivers.md", "docs/operate/upgrade-older.md"
+    drivers, version_1 = "docs/reference/drivers.md", "docs/operate/version-1.md"
     store, lock = (documented_rights(drivers, f"user nebis-{role} ") for role in ("store", "lock"))
     users = [["nebis-store", "on", ">store-secret", *store],
              ["nebis-lock", "on", ">lock-secret", *lock],
              ["nebis-both", "on", ">both-secret", *dict.fromkeys(store + lock)],
-             ["nebis-v1", "on", ">v1-secret", *documented_rights(older, "user nebis-v1 ")]]
+             ["nebis-v1", "on", ">v1-secret", *documented_rights(version_1, "user nebis-v1 ")]]
     if cluster:
         users = [user + documented_rights(drivers, "+cluster") for user in users]
     if has_channel_rights(program):

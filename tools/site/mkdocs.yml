@@ -94,6 +94,7 @@ nav:
       - docs/operate/sealing.md
       - docs/operate/changes.md
       - docs/operate/upgrade.md
+      - docs/operate/version-1.md
   - Reference:
       - docs/reference/configuration.md
       - docs/reference/cli.md
@@ -148,8 +149,6 @@ nav:
           - docs/reference/extending.md
           - docs/guide/adapting.md
           - docs/guide/plugins.md
-  - Older releases:
-      - docs/operate/upgrade-older.md
   - Project:
       - docs/performance.md
       - docs/verification.md
@@ -194,4 +193,3 @@ nav:
       - docs/reference/spring-transactions.zh.md
       - docs/reference/spring-connections.zh.md
       - docs/reference/spring-listeners.zh.md
-      - docs/guide/spring-undeclared.zh.md
