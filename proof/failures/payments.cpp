@@ -12,8 +12,7 @@ Engine payments_engine(std::shared_ptr<Store> store, std::shared_ptr<Gate> gate,
     parts.store = std::move(store);
     parts.gate = std::move(gate);
     parts.configuration =
-        "nebis: {idempotent: {defaults: 0.4, scheduler-enabled: false, breaker: {failures: 1000}, local-cache-millis: "
-        "0,"
+        "nebis: {idempotent: {scheduler-enabled: false, breaker: {failures: 1000}, local-cache-millis: 0,"
         " key-rule-guard: false, processing-timeout-millis: 0" +
         more + "}}";
     parts.options.use_environment = false;

@@ -229,7 +229,9 @@ void Journey::judge_receipt(const Answer& answer) {
 /// The last word on the payment, once nothing stands in its way any more.
 Answer Journey::last_answer() const {
     // A plain payment whose payer doesn't know whether it was made waits for an operator.
-    const bool somebody_knows = way_.mode != Mode::execute || way_.on_unknown == OnUnknown::ask;
+    const bool can_ask = way_.mode != Mode::execute || way_.on_unknown == OnUnknown::ask;
+    // So does one whose exception could not be read for lack of memory, because it may have been an OutcomeUnknown.
+    const bool somebody_knows = can_ask && !(way_.declined && lacked_memory_);
     Answer last;
     EXPECT_TRUE(test::eventually([&] {
         last = beside_.pay("a");

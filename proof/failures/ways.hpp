@@ -78,6 +78,8 @@ public:
     bool ready() const;
 
     void go();
+    /// An allocation has failed on the way.
+    void note_lack_of_memory() noexcept { lacked_memory_ = true; }
     /// It got what it asked for.
     bool arrived() const { return arrived_; }
     /// Waits for what goes on behind the answers. Nobody can pay here after it.
@@ -115,7 +117,7 @@ private:
     const std::shared_ptr<Results> results_;  ///< null: none are remembered
     const std::shared_ptr<Till> till_;
     Instance here_, beside_;
-    bool arrived_ = false;
+    bool arrived_ = false, lacked_memory_ = false;
     bool renewed_ = false;                        ///< the slow one's lease outlived its first end
     int again_ = 0;                               ///< how often the key was made free for another payment
     std::optional<Execution> slow_;               ///< whose till takes long

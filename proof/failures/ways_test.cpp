@@ -60,6 +60,7 @@ TEST_P(NthFailureOnTheWay, fault_49_every_allocation_fails_in_its_turn) {
             const ScarceMemory memory(nth, for_ever);
             journey.go();
             if (!for_ever) journey.drain();
+            if (ScarceMemory::met()) journey.note_lack_of_memory();
             return ScarceMemory::met();
         });
 }

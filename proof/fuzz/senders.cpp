@@ -41,15 +41,12 @@ Response stored_for(const Request& request, KeyRule::Kind key_source, const iden
 }
 
 void check_response_binding(const Request& request, KeyRule::Kind key_source) {
-    for (const DefaultsVersion defaults : {DefaultsVersion::v0_3, DefaultsVersion::v0_4}) {
-        const identify::SharingRules rules{.operation = "pay", .behaviours = base::behaviours_of(defaults)};
-        const Response stored = stored_for(request, key_source, rules);
-        claim(identify::may_receive(stored, request, rules), "a retry gets its own response");
-        claim(identify::compared_names(stored, request, rules).empty(), "a retry differs in nothing");
-    }
+    const identify::SharingRules rules{.operation = "pay"};
+    const Response own = stored_for(request, key_source, rules);
+    claim(identify::may_receive(own, request, rules), "a retry gets its own response");
+    claim(identify::compared_names(own, request, rules).empty(), "a retry differs in nothing");
     if (request.sender->entry_point == Sender::EntryPoint::gateway) return;  // its request hash tells users apart
 
-    const identify::SharingRules rules{.operation = "pay", .behaviours = base::behaviours_of(DefaultsVersion::v0_4)};
     for (const char* name : {"Authorization", "X-Tenant-Id"}) {
         const Response stored = stored_for(with_header(request, name, "first"), key_source, rules);
         claim(!identify::may_receive(stored, with_header(request, name, "second"), rules),

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "clients.hpp"
 
+#include "identify/request_forms.hpp"
 #include "identify/trace_id.hpp"
 #include "programs/shop.hpp"
 #include "settings.hpp"
@@ -91,6 +92,14 @@ struct Replies {
     }
 };
 
+/// A Spring controller's method has scheme 4 when a client calls it, and scheme 3 when code does. Either call may be
+/// the retry of the other.
+void vary_hash_scheme(Request& request, Dice& dice) {
+    request.arguments = true;
+    if (dice.percent(50))
+        request.forms = std::make_shared<identify::RequestForms>(identify::RequestForms{.received = request});
+}
+
 }  // namespace
 
 Clients::Clients(World& world, Fleet& fleet)
@@ -172,6 +181,7 @@ void Clients::ask(const std::vector<Wish*>& wishes, Dice& dice, Nanos patience, 
         call.instance = instance->node();
         call.sent = Evidence::wall_micros(schedule.now());
         items.push_back({request(*wish, call.logical)});
+        if (world_.plan.mixed_schemes) vary_hash_scheme(items.back().request, dice);
         calls.push_back(std::move(call));
     }
     std::stop_source gone;
@@ -280,7 +290,6 @@ bool Clients::must_still_end(const Wish& wish) const {
 void Clients::abandon(const Wish& wish, Nanos until) {
     Schedule& schedule = Schedule::the();
     for (int tries = 1; must_still_end(wish) && schedule.now() < until; ++tries) {
-        if (world_.shop->request(wish.trace_id).needs_client) return;
         operator_looks(wish, world_.dice.below(fleet_.size()));
         pause_after(tries, world_.dice);
     }

@@ -60,6 +60,8 @@ struct Evidence {
     std::set<int> schemes;             ///< of the request hashes there
     std::set<std::size_t> operations;  ///< that somebody asked for, by their places in World::services
     std::int64_t counted = 0;          ///< open records that gauges were compared with
+    /// The trace ids under which attempts of a checkout may list an effect that stands. These records are no requests.
+    std::set<std::string> standing_ids;
     proof::Remains remains;
     std::vector<std::string> broken;  ///< what must not happen whatever the keys say
     /// Instances may be stopped, replaced or without a store so long. Clients who are done early have their last word

@@ -104,13 +104,10 @@ Configuration configuration(const Plan& plan, int number, int generation) {
             ", flood-filter-keys: " + std::to_string(plan.flood_filter) + "}, ";
     add("scheduler-interval-millis", plan.scheduler);
     add("processing-timeout-millis", plan.processing_timeout);
-    text += "defaults: \"0." + std::to_string(plan.defaults) + "\", ";
     text += "scheduler-cron: \"*/5 * * * * *\", ";
     if (plan.own_rows) text += "own-rows-only: true, own-rows-millis: " + std::to_string(own_rows_millis) + ", ";
     text += "breaker: {failures: " + std::to_string(plan.breaker_failures) +
             ", open-millis: " + std::to_string(plan.breaker_open) + "}, ";
-    // The release before writes the older scheme; during a rolling upgrade both are at work.
-    if (plan.mixed_schemes) add("request-hash-scheme", 1 + (number + generation) % 2);
     text += seals_of(plan, (number + generation) % 2 == 1);
     text += "instance: node-" + std::to_string(number) + "}}";
     return {text, written_settings(plan, generation % 2 == 1)};

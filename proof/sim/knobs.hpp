@@ -21,6 +21,7 @@ struct Plan {
     std::int64_t nodes = 0, clients = 0, keys = 0, calls = 0, pause = 0, patience = 0, other_payload = 0;
     std::int64_t shape = 0;  ///< 0: callers block; 1: callbacks; 2: batches; 3: each as it likes
     std::int64_t handler_time = 0;
+    std::int64_t mixed_schemes = 0;  ///< 1: half of the calls have a form that is hashed with scheme 4
 
     // generated programs
     std::int64_t programs = 0;  ///< 1: they take the place of `workload`
@@ -28,12 +29,8 @@ struct Plan {
     std::int64_t step_failures = 0;  ///< percent of the tries of a step
     std::int64_t flag_changes = 0;   ///< percent of the attempts of a request
     std::int64_t abandoned = 0;      ///< 1: a callback resumes abandoned requests; 2: it also undoes them
-    std::int64_t step_rules = 0;     ///< 1: they have `defaults: "0.5"`; 0: "0.4", which must fail
-    /// 1: programs with undo steps and `defaults: "0.6"`; 2: the same, undeclared and with "0.5", which must fail;
-    /// 3: also with debits and coupons, and "0.7"; 4: the same, as "0.6" could declare them, which must fail
-    std::int64_t undo_steps = 0;
-    bool declares_undos() const noexcept { return step_rules != 0 && undo_steps != 0 && undo_steps != 2; }
-    bool has_callback() const noexcept { return abandoned != 0 && step_rules != 0; }
+    std::int64_t undo_steps = 0;     ///< 1: programs with declared undo steps; 2: also with debits and coupons
+    bool has_callback() const noexcept { return abandoned != 0; }
 
     // the threads
     std::int64_t interrupt_ppm = 0, nap_ppm = 0, longest_nap = 0, false_alarm_ppm = 0;
@@ -56,11 +53,9 @@ struct Plan {
     std::int64_t dressed = 0;    ///< 1: refused duplicates get a value that the service makes
     std::int64_t lease = 0, renew = 0, lease_max = 0, retention = 0, duplicates_wait = 0, wait = 0, budget = 0,
                  local_cache = 0, batch_max = 0, queue_max = 0, sessions = 0, attempts_max = 0, flood_filter = 0,
-                 scheduler = 0, processing_timeout = 0, own_rows = 0, breaker_failures = 0, breaker_open = 0,
-                 mixed_schemes = 0, seals = 0;
+                 scheduler = 0, processing_timeout = 0, own_rows = 0, breaker_failures = 0, breaker_open = 0, seals = 0;
     std::int64_t default_budget = 0;  ///< 1: `budget-millis` is not set
     std::int64_t watches = 0;         ///< 1: the driver can tell a slow server from a dead connection
-    std::int64_t defaults = 0;        ///< 4 means "0.4"
     std::int64_t census = 0;          ///< 1: the store counts its open records, and the gauges are compared with it
 
     /// Those that are drawn from the table of settings, by their place in drawn_settings() (settings.hpp).

@@ -126,6 +126,7 @@ void judge(World& world, Report& report) {
     Evidence& evidence = world.evidence;
     for (const std::string& why : evidence.broken) convict(report, 0, why);
     if (world.shop) judge_programs(world, report);
+    for (const std::string& trace_id : evidence.standing_ids) evidence.keys.erase(trace_id);
     // A step may run again if the store has forgotten its record, or that of its request.
     for (const auto& [trace_id, step] : evidence.steps)
         if (proof::KeyHistory& request = evidence.of(step.request);

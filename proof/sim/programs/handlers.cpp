@@ -58,6 +58,9 @@ public:
         return results;
     }
 
+    /// True if a step that matters has ended without a certain outcome.
+    bool has_doubt() const noexcept { return has_doubt_; }
+
 private:
     StepResult try_once(const Invocation& invocation) {
         const StepType& type = step_type(invocation.step);
@@ -78,13 +81,16 @@ private:
                    std::string(to_string(answer.outcome)) + (answer.failure ? " failure " : " ") +
                    (answer.error ? answer.error->text() : answer.response.body);
         });
-        return result_of(answer);
+        StepResult result = result_of(answer);
+        if (result.exit == Exit::other && type.kind != StepKind::optional) has_doubt_ = true;
+        return result;
     }
 
     World& world_;
     const Engine& engine_;
     const std::string logical_;
     const Execution& parent_;
+    bool has_doubt_ = false;
 };
 
 bool needs_undo(const StepState& step) {
@@ -121,12 +127,13 @@ Handler request_handler(World& world, const Engine& engine) {
         if (!world.healed && world.dice.percent(static_cast<std::uint64_t>(world.plan.flag_changes)))
             log.flag = !log.flag;
         trace([&] { return execution.trace_id() + " runs" + (log.flag ? " with the flag" : ""); });
+        const bool began_at_rest = world.healed;
         EngineRun run(world, engine, request, execution);
         const auto [end, answer, declined] = interpret(log.program, log.flag, run);
         if (end.exception) std::rethrow_exception(end.exception);
         if (end.exit == Exit::refused) throw Rejected("the order is refused");
         if (end.exit != Exit::value) {
-            log.needs_client = true;
+            if (began_at_rest && !run.has_doubt()) log.threw_at_rest = execution.fencing_token();
             throw std::runtime_error("the order has failed");
         }
         if (declined) log.declined.insert(execution.fencing_token());

@@ -113,6 +113,10 @@ bool may_need_operator(const RequestLog& log, const proof::KeyHistory& history, 
            (has_unknown_step || owes_coupon || !balance_of(ledger).remaining.empty());
 }
 
+bool keeps_throwing(const RequestLog& log, const proof::KeyHistory& history) {
+    return !log.has_undos && split_into_requests(history).back().contains(log.threw_at_rest);
+}
+
 std::optional<proof::Violation> check_request(const RequestLog& log, const proof::KeyHistory& history) {
     for (const Attempts& attempts : split_into_requests(history))
         if (auto violation = check_attempts(log, history, attempts)) return violation;

@@ -14,9 +14,8 @@ namespace nebis::sim::programs {
 struct RequestLog {
     Block program;
     bool flag = false;
-    /// It has thrown an exception of its own after a failed step. A client's retry ends it, but the callback's does
-    /// not.
-    bool needs_client = false;
+    /// The last attempt that threw an exception of its own after the faults had ended, with no step in doubt.
+    std::uint64_t threw_at_rest = 0;
     std::vector<std::pair<std::uint64_t, LedgerEntry>> entries = {};  ///< each with the attempt that called the step
     std::set<std::uint64_t> undone_by = {};                           ///< the attempts whose callback asked to end it
     std::set<std::uint64_t> cancelled = {};                           ///< those after which an operator ended it
@@ -37,6 +36,10 @@ inline constexpr std::string_view answer_prefix = " saw ";
 /// True if the key's last request may stay stopped: an effect remains or a step is unknown, and an undo was refused or
 /// a retry may differ.
 bool may_need_operator(const RequestLog& log, const proof::KeyHistory& history, bool has_unknown_step);
+
+/// True if the key's last request stays open, because no retry gets past an exception of the program's own. A program
+/// with declared undo steps throws one only after it has undone everything, which must end the request.
+bool keeps_throwing(const RequestLog& log, const proof::KeyHistory& history);
 
 /// Compares the log with the statuses of the key's record and with the clients' answers, at the end of a simulation.
 std::optional<proof::Violation> check_request(const RequestLog& log, const proof::KeyHistory& history);

@@ -53,6 +53,7 @@ void run_step(World& world, const Engine& engine, const Request& request, const 
 Handler check_out(World& world, const Engine& engine) {
     return {[&world, &engine](const Request& request, Execution& execution) {
         const AtWork here(world.evidence, execution);
+        world.evidence.standing_ids.insert(standing_id_of(execution));
         for (const std::string& name : step_names) run_step(world, engine, request, execution, name);
         return Response{201, {}, logical_of(request) + " checked out by " + std::to_string(execution.fencing_token())};
     }};

@@ -43,8 +43,6 @@ void set_program_policy(World& world, Policy& policy) {
     const Plan& plan = world.plan;
     if (!world.shop) world.shop = std::make_shared<programs::Shop>(world);
     policy.steps = program_step_names();
-    policy.defaults = plan.step_rules ? DefaultsVersion::v0_5 : DefaultsVersion::v0_4;
-    if (plan.declares_undos()) policy.defaults = plan.undo_steps == 3 ? DefaultsVersion::v0_7 : DefaultsVersion::v0_6;
     policy.retention = std::chrono::milliseconds(std::max(plan.retention, 8 * plan.lease));
     policy.unknown_retention = kept_unknown;
     policy.on_store_failure = OnStoreFailure::deny;
@@ -56,12 +54,12 @@ void set_program_policy(World& world, Policy& policy) {
 void set_program_step_policy(World& world, Policy& policy) {
     const programs::StepType type = programs::step_type(policy.operation.substr(policy.operation.find('.') + 1));
     policy.step_kind = type.kind;
-    const bool is_coupon = type.name == programs::coupon_step && world.plan.undo_steps >= 3;
-    if (world.plan.declares_undos())
+    const bool has_coupons = world.plan.undo_steps == 2;
+    const bool is_coupon = has_coupons && type.name == programs::coupon_step;
+    if (world.plan.undo_steps != 0)
         for (const programs::StepType& other : programs::step_types)
             if (other.undone_by == (is_coupon ? "refund" : type.name)) policy.undoes.emplace_back(other.name);
-    if (world.plan.undo_steps == 3 && !policy.undoes.empty())
-        policy.undo_extent = is_coupon ? UndoExtent::part : UndoExtent::whole;
+    if (has_coupons && !policy.undoes.empty()) policy.undo_extent = is_coupon ? UndoExtent::part : UndoExtent::whole;
     policy.unknown_retention = kept_unknown;
     policy.max_response_bytes = 4096;
     if (type.kind == StepKind::lookup) return;
@@ -123,8 +121,8 @@ bool has_unknown_step(Evidence& evidence, const std::string& request) {
     });
 }
 
-/// A request is ended by hand only if a failover has lost writes, or if its undo is stopped: at a deleted step, or
-/// as `may_need_operator` allows.
+/// A request is ended by hand only if a failover has lost writes, if its program keeps throwing, or if its undo is
+/// stopped: at a deleted step, or as `may_need_operator` allows.
 std::optional<Resolution> cancel_if_damaged(World& world, const Record& record) {
     if (!world.healed) return std::nullopt;
     const bool stopped = record.outcome_ref == payload::StepMark{payload::StepMark::Kind::stopped}.text();
@@ -133,7 +131,9 @@ std::optional<Resolution> cancel_if_damaged(World& world, const Record& record) 
         ((world.plan.abandoned == 2 && has_deleted_step(world.evidence, record.trace_id)) ||
          programs::may_need_operator(world.shop->request(record.trace_id), world.evidence.of(record.trace_id),
                                      has_unknown_step(world.evidence, record.trace_id)));
-    if (!cannot_undo && !has_lost_writes(world.evidence, record.trace_id)) return std::nullopt;
+    const bool keeps_throwing =
+        !stopped && programs::keeps_throwing(world.shop->request(record.trace_id), world.evidence.of(record.trace_id));
+    if (!cannot_undo && !keeps_throwing && !has_lost_writes(world.evidence, record.trace_id)) return std::nullopt;
     world.shop->request(record.trace_id).cancelled.insert(record.version);
     return Resolution{Resolution::Kind::refused, {422, {}, "cancelled"}};
 }
