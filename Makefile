@@ -256,10 +256,9 @@ torture: deps  ## Kill and pause the order service under load, then audit it (ST
 	$(call BUILD,release) --target nebis-torture $(if $(filter --gateway,$(ARGS)),nebis)
 	build/release/bin/nebis-torture $(if $(STORE),--store $(STORE)) $(if $(GATE),--gate $(GATE)) $(ARGS)
 
-torture-upgrade:  ## Run the torture on PostgreSQL during an upgrade from release 0.7.0 and a rollback (FROM=a33ffcd3: from 0.6.0)
-	@tools/deps upgrade
+torture-upgrade: deps  ## Run the torture on PostgreSQL during an upgrade from release 0.8.0 and a rollback
 	$(call BUILD,release) --target nebis-torture nebis
-	JOBS=$(JOBS) tests/compat/mixed-fleet build/release $(or $(FROM),2a3f52a8) $(ARGS)
+	JOBS=$(JOBS) tests/compat/mixed-fleet build/release $(or $(FROM),dfcb3cc6) $(ARGS)
 
 torture-matrix: deps  ## Run the torture for every store, lock service and kind of fault (ARGS='--cycles 1 --store mysql')
 	$(call BUILD,release) --target nebis-torture

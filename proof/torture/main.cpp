@@ -20,20 +20,19 @@ constexpr int cycles_per_round = 10;
 struct Options {
     int cycles = 0;
     std::string claim = "both";
-    std::string upgrade_from;  ///< the nebis-torture-service of an earlier release
-    int previous_scheme = 3;   ///< the newest request hash scheme that it reads
+    std::string upgrade_from;  ///< the nebis-torture-service of release 0.8.0
+    bool mixed_defaults = false;
     TrialOptions trial;
 };
 
-/// What the two instances run in each round: an upgrade, a rollback, a second upgrade and the switch to the new
-/// defaults, as docs/operate/upgrade.md recommends.
+/// What the two instances run in each round: an upgrade, a rollback, and a second upgrade in the other order.
 std::vector<std::array<Release, 2>> upgrade_stages(const Options& options) {
     if (options.upgrade_from.empty()) return {};
-    const Release old{options.upgrade_from};
-    const Release careful{{}, {"--set", "request-hash-scheme=" + std::to_string(options.previous_scheme)}};
-    const Release plain, current{.newest_defaults = true};
-    return {{old, old},         {careful, old},   {careful, careful}, {old, careful},   {old, old},
-            {careful, careful}, {plain, careful}, {plain, plain},     {current, plain}, {current, current}};
+    const Release first{options.upgrade_from, {"--set", "defaults=0.7"}};
+    const Release second{options.upgrade_from, {"--set", options.mixed_defaults ? "defaults=0.2" : "defaults=0.7"}};
+    const Release current;
+    return {{first, second}, {current, second}, {current, current}, {first, current},
+            {first, second}, {first, current},  {current, current}};
 }
 
 class Torture {
@@ -200,12 +199,12 @@ int main(int argc, char** argv) {
                  "the gateways' service writes receipts, and no record may stay unknown")
         ->needs("--gateway");
     app.add_option("--upgrade-from", options.upgrade_from,
-                   "start with this nebis-torture-service of an earlier release; upgrade, roll back and upgrade again")
+                   "start with this nebis-torture-service of release 0.8.0; upgrade, roll back and upgrade again")
         ->check(CLI::ExistingFile)
         ->excludes("--cycles", "--short");
-    app.add_option("--previous-scheme", options.previous_scheme, "the newest request hash scheme of that release")
-        ->needs("--upgrade-from")
-        ->capture_default_str();
+    app.add_flag("--mixed-defaults", options.mixed_defaults,
+                 "one instance of that release has `defaults: 0.2` instead of 0.7, and all have `scope: public`")
+        ->needs("--upgrade-from");
     app.add_flag("--straw-man", straw_man, "torture the article's algorithm, to prove that this torture bites");
     app.add_flag(
         "--unprotected", trial.convict,
@@ -223,9 +222,9 @@ int main(int argc, char** argv) {
     trial.chaos.services.gateway = gateway;
     if (trial.convict) trial.chaos.services.more = {"--set", "enforcement=off"};
     if (short_run) options.cycles = 30;
-    options.trial.chaos.services.newest_defaults = options.upgrade_from.empty();
-    if (!options.upgrade_from.empty())
-        nebis::test::use_lenient_servers("an earlier release's service sends no password");
+    // Those defaults bind a response to nobody, so with another scope this build would refuse to replay it.
+    if (options.mixed_defaults)
+        trial.chaos.services.more.insert(trial.chaos.services.more.end(), {"--set", "scope=public"});
     if (!options.upgrade_from.empty())
         options.cycles =
             static_cast<int>(nebis::torture::upgrade_stages(options).size()) * nebis::torture::cycles_per_round;

@@ -20,8 +20,8 @@ namespace {
 /// Short times, so that everything happens often: leases end, recovery and clean-up run, retentions end.
 std::string configuration(const ServicesOptions& options, const std::string& secret) {
     const auto millis = [](std::chrono::milliseconds time) { return std::to_string(time.count()) + "\n"; };
-    return std::string("nebis:\n  idempotent:\n") + (options.newest_defaults ? "    defaults: 0.7\n" : "") +
-           "    lock-expire-millis: " + millis(options.lease) + "    budget-millis: " + millis(options.lease * 9 / 10) +
+    return "nebis:\n  idempotent:\n    lock-expire-millis: " + millis(options.lease) +
+           "    budget-millis: " + millis(options.lease * 9 / 10) +
            "    record-expire-millis: " + millis(options.retention) +
            "    local-cache-millis: " + millis(options.local_cache) +
            "    scheduler-interval-millis: 200\n"
@@ -99,7 +99,7 @@ std::int64_t Services::dated_beside(int instance) const {
 
 bool Services::allows_corrections(const proof::KeyHistory& history) const {
     if (options_.gateway) return true;  // the default of `credential-bound`
-    return history.atomic && (options_.newest_defaults || releases_[0].newest_defaults || releases_[1].newest_defaults);
+    return history.atomic;
 }
 
 void Services::reload(int number) {
@@ -123,7 +123,7 @@ int Services::start(int instance, const std::string& claim, const std::string& d
         const auto faketime = with_faketime(clock_of(instance));
         command.insert(command.end(), faketime.begin(), faketime.end());
     }
-    const auto& [program, arguments, newest_defaults] = release(instance);
+    const auto& [program, arguments] = release(instance);
     const std::vector<std::string> service = {program.empty() ? shop::beside_me("nebis-torture-service") : program,
                                               "--listen",
                                               host + ":0",
@@ -140,7 +140,6 @@ int Services::start(int instance, const std::string& claim, const std::string& d
     command.insert(command.end(), engines.begin(), engines.end());
     command.insert(command.end(), options_.more.begin(), options_.more.end());
     command.insert(command.end(), arguments.begin(), arguments.end());
-    if (newest_defaults) command.insert(command.end(), {"--set", "defaults=0.7"});
     if (!die_at.empty()) command.insert(command.end(), {"--die-at", die_at});
     const std::string log = folder_ / ("instance" + std::to_string(instance) + ".log");
     auto& slot = instances_.at(static_cast<std::size_t>(instance));

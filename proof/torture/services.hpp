@@ -23,16 +23,14 @@ struct ServicesOptions {
     std::chrono::milliseconds local_cache{5'000};  ///< so long instances answer from their own memory
     bool clocks = false;                           ///< each service has a wall clock of its own, see `Services::clock`
     std::vector<std::string> more = {};            ///< arguments of nebis-torture-service
-    bool gateway = false;         ///< the instances are `nebis gateway`, and the bank is their upstream
-    bool receipts = false;        ///< their route has receipts in place of a resolver
-    bool newest_defaults = true;  ///< false during an upgrade, because an earlier release would refuse them
+    bool gateway = false;   ///< the instances are `nebis gateway`, and the bank is their upstream
+    bool receipts = false;  ///< their route has receipts in place of a resolver
 };
 
 /// A build of nebis-torture-service, and the arguments that only this build gets.
 struct Release {
     std::string program = {};  ///< empty: this build
     std::vector<std::string> arguments = {};
-    bool newest_defaults = false;
     friend bool operator==(const Release&, const Release&) = default;
 };
 
