@@ -8,9 +8,9 @@ from pathlib import Path
 
 from results import BenchError
 
-VERSION = "0.7.0"
-COMMIT = "2a3f52a8"
-DEFAULTS = "0.7"
+VERSION = "0.8.0"
+COMMIT = "dfcb3cc6"
+DEFAULTS = "0.7"  # gives that release the rules of this build; its own C++ benchmarks set it too
 
 ROOT = Path(__file__).resolve().parents[1]
 TREE = ROOT / f"build/previous-{COMMIT}"  # shared with tests/compat/mixed-fleet

@@ -64,7 +64,7 @@ Request order_request(const std::string& key) {
 Engine open_engine(std::shared_ptr<Store> store, const std::string& configuration) {
     Engine::Parts parts;
     parts.store = std::move(store);
-    parts.configuration = "nebis:\n  idempotent:\n    defaults: 0.7\n" + configuration;
+    parts.configuration = "nebis:\n  idempotent:\n" + configuration;
     parts.options.use_environment = false;
     parts.log = [](const std::string&) {};
     return Engine::make(std::move(parts)).value();

@@ -53,7 +53,7 @@ coap::ServerOptions server_options() { return {.listen = "127.0.0.1:0", .separat
 
 /// A resource of libcoap itself, in the same loop.
 double plain_resource(std::size_t count) {
-    const std::string in_memory = "nebis: {idempotent: {defaults: 0.7, datasources: {primary: {driver: memory}}}}";
+    const std::string in_memory = "nebis: {idempotent: {datasources: {primary: {driver: memory}}}}";
     const auto quiet = [](const std::string&) {};
     coap::Server server(Engine::make({.drivers = standard_drivers(), .configuration = in_memory, .log = quiet}).value(),
                         server_options());

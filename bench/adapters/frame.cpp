@@ -57,7 +57,7 @@ Engine engine_with(const std::string& settings) {
         if (line.find(R"("level":"info")") == std::string::npos) std::cerr << line << '\n';
     };
     return Engine::make({.drivers = standard_drivers(),
-                         .configuration = "nebis: {idempotent: {defaults: 0.7, " + settings + "}}",
+                         .configuration = "nebis: {idempotent: {" + settings + "}}",
                          .log = problems})
         .value();
 }

@@ -19,7 +19,7 @@ Engine open(std::shared_ptr<Store> store, const std::string& configuration, cons
     Engine::Parts parts;
     parts.store = std::move(store);
     parts.gate = redis::gate(std::move(redis)).value();
-    parts.configuration = "nebis:\n  idempotent:\n    defaults: 0.7\n" + configuration;
+    parts.configuration = "nebis:\n  idempotent:\n" + configuration;
     parts.options.use_environment = false;
     parts.log = [](const std::string&) {};
     return Engine::make(std::move(parts)).value();

@@ -123,8 +123,7 @@ def gateway(contestant: Contestant, setup: Setup, place: Place) -> list[str]:
         source = (f"address={setup.servers['postgres']}", "username=app", "create-schema=true")
         settings += [f"datasources.primary.{one}" for one in source]
         settings += ["lock.driver=redis", f"lock.address={setup.servers['redis']}"]
-    return [str(setup.nebis), "gateway", "--set", "defaults=0.7",
-            *(word for one in settings + setup.settings for word in ("--set", one))]
+    return [str(setup.nebis), "gateway", *(word for one in settings + setup.settings for word in ("--set", one))]
 
 
 CONTESTANTS = {

@@ -28,12 +28,8 @@ void time_actions(Context& context, const std::string& driver, const std::vector
     postgres::add_to(drivers);
     OpenOptions options;
     options.use_environment = false;
-    options.sets = {"defaults=0.7",
-                    "lock.driver=none",
-                    "scheduler-enabled=false",
-                    "operations.pay.business-fields.order=#body.order",
-                    "datasources.primary.create-schema=true",
-                    "datasources.primary.driver=" + driver};
+    options.sets = {"lock.driver=none", "scheduler-enabled=false", "operations.pay.business-fields.order=#body.order",
+                    "datasources.primary.create-schema=true", "datasources.primary.driver=" + driver};
     for (const std::string& setting : source) options.sets.push_back("datasources.primary." + setting);
     const auto configuration = Configuration::load({}, drivers, options).value();
     const auto quiet = [](const std::string&) {};
