@@ -1,7 +1,6 @@
 # Several instances behind a load balancer: records in PostgreSQL, Redis in front of it. Every instance has this file.
 nebis:
   idempotent:
-    defaults: "0.7"
     service: shop
     key-prefix: "shop:"
     datasources:

@@ -1,4 +1,3 @@
 nebis:
   idempotent:
-    defaults: "0.7"
     record-expire-hours: 24   # how long a repeated call gets the kept result; records are in nebis.db

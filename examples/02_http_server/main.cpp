@@ -35,10 +35,7 @@ int main(int argc, char** argv) {
                      "CREATE TABLE IF NOT EXISTS orders (id INTEGER PRIMARY KEY, what TEXT, token INTEGER)", nullptr,
                      nullptr, nullptr);
     }
-    auto engine = nebis::Engine::make({.store = nebis::sqlite::store(db),
-                                       .gate = nebis::local::gate(),
-                                       .configuration = "nebis: {idempotent: {defaults: 0.7}}"})
-                      .value();
+    auto engine = nebis::Engine::make({.store = nebis::sqlite::store(db), .gate = nebis::local::gate()}).value();
 
     nebis::http::Server web(engine, {.listen = argc > 1 ? argv[1] : "127.0.0.1:8080"});
     web.post("/orders", {.operation = "createOrder", .key = nebis::header("Idempotency-Key")},

@@ -74,10 +74,7 @@ asio::awaitable<void> post_thrice(tcp::endpoint server) {
 }
 
 int main() {
-    auto engine = nebis::Engine::make({.store = nebis::memory::store(),
-                                       .gate = nebis::local::gate(),
-                                       .configuration = "nebis: {idempotent: {defaults: 0.7}}"})
-                      .value();
+    auto engine = nebis::Engine::make({.store = nebis::memory::store(), .gate = nebis::local::gate()}).value();
     asio::thread_pool pool(4);  // for handlers, which may block
     nebis::AsioExecutor handlers(pool.get_executor());
     asio::io_context io(1);

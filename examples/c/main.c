@@ -59,7 +59,7 @@ static void pay_twice_without_blocking(nebis_operation* operation) {
 int main(void) {
     // [open]
     // Or .file = "nebis.yaml". The default store is SQLite.
-    const nebis_options options = {.size = sizeof options, .text = "nebis: {idempotent: {defaults: 0.7}}"};
+    const nebis_options options = {.size = sizeof options, .text = "nebis: {idempotent: {record-expire-hours: 24}}"};
     nebis_engine* engine;
     check(nebis_open(&options, &engine));
 

@@ -12,7 +12,6 @@ namespace shop {
 
 inline constexpr std::string_view traffic_configuration = R"(nebis:
   idempotent:
-    defaults: "0.7"
     store-request: true
     dashboard:
       show-bodies: true

@@ -188,10 +188,9 @@ protected:
 
     std::string folder = make_folder();
     nebis::Engine engine =
-        nebis::Engine::make(
-            {.drivers = nebis::standard_drivers(),
-             .configuration = "nebis: {idempotent: {defaults: 0.7, datasources: {primary: {driver: sqlite, path: " +
-                              folder + "/shop.db, create-schema: true}}}}"})
+        nebis::Engine::make({.drivers = nebis::standard_drivers(),
+                             .configuration = "nebis: {idempotent: {datasources: {primary: {driver: sqlite, path: " +
+                                              folder + "/shop.db, create-schema: true}}}}"})
             .value();
 };
 
@@ -332,8 +331,7 @@ TEST_F(Guide, serves_protected_and_unprotected_routes) {
 }
 
 TEST_F(Guide, accepts_a_browser_form_once) {
-    engine = memory_engine("nebis: {idempotent: {defaults: 0.7, token: {keys: {k1: {secret: " + std::string(32, 's') +
-                           "}}}}}");
+    engine = memory_engine("nebis: {idempotent: {token: {keys: {k1: {secret: " + std::string(32, 's') + "}}}}}");
     std::atomic<int> orders = 0;
     nebis::http::Server web(engine, {.listen = "127.0.0.1:0"});
     // [form]
@@ -465,7 +463,6 @@ TEST_F(Guide, finds_extensions_by_name) {
     const std::string yaml = R"(
         nebis:
           idempotent:
-            defaults: "0.7"
             datasources.primary.driver: memory
             lock.driver: map
             operations.refund.key-generator: sequence)";
@@ -487,7 +484,7 @@ struct PayTest : testing::Test {
     nebis::Engine engine =
         nebis::Engine::make(
             {.store = std::make_shared<nebis::fakes::FaultyStore>(nebis::memory::store({.clock = clock}), faults),
-             .configuration = "nebis: {idempotent: {defaults: 0.7, local-cache-millis: 0}}",  // calls reach the store
+             .configuration = "nebis: {idempotent: {local-cache-millis: 0}}",  // calls reach the store
              .options = {.sets = {}, .use_environment = false}})
             .value();
 

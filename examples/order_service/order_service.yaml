@@ -1,7 +1,6 @@
 # Settings of the order service. Every key has a default; this file shows those that one thinks about first.
 nebis:
   idempotent:
-    defaults: "0.7"
     lock-expire-millis: 10000        # an instance that dies is taken for dead after this
     record-expire-hours: 24          # how long a repeated request gets the kept answer
     scheduler-interval-millis: 5000  # how often the dead are looked for

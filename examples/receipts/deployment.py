@@ -33,7 +33,7 @@ class Deployment:
             routes[f"{name}-orders"] = {**common, "paths": [f"/{name}/orders"], "caller": "users"}
             routes[f"{name}-events"] = {**common, "paths": [f"/{name}/events"],
                                         "webhook": {"provider": "stripe", "secret": WEBHOOK_SECRET}}
-        settings = {"defaults": "0.7", "service": "shop", "lock-expire-millis": 3000,
+        settings = {"service": "shop", "lock-expire-millis": 3000,
                     "datasources": {"primary": {"url": self.shops.url("postgres"), "create-schema": True}},
                     "gateway": {"upstreams": upstreams, "routes": routes,
                                 "callers": {"users": {"type": "credential-bound", "header": "Authorization"}}}}

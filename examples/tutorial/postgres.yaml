@@ -1,6 +1,5 @@
 nebis:
   idempotent:
-    defaults: "0.7"
     datasources:
       primary:
         driver: postgres

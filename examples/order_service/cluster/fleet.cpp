@@ -13,7 +13,6 @@ using namespace std::chrono_literals;
 // A short lease, so that the dead are missed soon. A Redis that is away doesn't stop anybody: the table decides.
 constexpr std::string_view configuration = R"(nebis:
   idempotent:
-    defaults: "0.7"
     lock-expire-millis: 3000
     scheduler-interval-millis: 500
     fail-open: true

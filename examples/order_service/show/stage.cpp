@@ -22,7 +22,6 @@ using Clock = std::chrono::steady_clock;
 // A short lease, so that nobody waits long for the dead.
 constexpr std::string_view configuration = R"(nebis:
   idempotent:
-    defaults: "0.7"
     lock-expire-millis: 2000
     scheduler-interval-millis: 500
     http.unbound-names: [X-Bank-Mode]
