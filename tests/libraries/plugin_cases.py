@@ -106,11 +106,6 @@ class PluginCases:
         self.assertEqual([answer.status for answer in answers], [201, 201, 409])
         self.assertIn("problem:duplicate", answers[2].body)
 
-    def test_earlier_defaults_replay_a_request_without_a_key_and_warn(self):
-        server = self.launch(self.stack, {"operations.item.defaults": "0.5"})
-        self.assert_replay(*(self.post("/items/1", body=self.key, to=server, Idempotency_Key="") for _ in range(2)))
-        wait_for("the warning", lambda: server.has_logged("refuses_keyless_repeats"))
-
     def test_guests_with_the_number_zero_stay_apart(self):
         ann, bob, again = (self.post("/path/1.json", Cookie=f"JSESSIONID={name}") for name in ("ann", "bob", "ann"))
         self.assert_replay(ann, again)

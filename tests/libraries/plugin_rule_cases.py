@@ -1,11 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """What Drogon's plug-in checks at the start, and the handlers of plugin_rules.hpp."""
-import functools
 import time
 
 from support import wait_for
-
-NEW = {"defaults": "0.7"}
 
 
 class PluginRuleCases:
@@ -28,13 +25,13 @@ class PluginRuleCases:
         self.assertEqual(self.runs(), 2)
 
     def test_a_handler_that_waits_for_the_commit_fails_and_frees_its_connection(self):
-        server = self.launch(self.stack, NEW | {"lock-renew.max-expire-millis": "10m"})
+        server = self.launch(self.stack, {"lock-renew.max-expire-millis": "10m"})
         self.assertEqual((self.post("/envelope", "await-commit", to=server).status, self.rows()), (500, 0))
         self.assertTrue(server.has_logged("has set a commit callback"))
         self.assertEqual((self.post("/envelope", to=server).status, self.rows()), (200, 1))
 
     def test_a_handler_that_waits_for_the_only_connection_fails(self):
-        server = self.launch(self.stack, NEW | {"lock-renew.max-expire-millis": "10m"})
+        server = self.launch(self.stack, {"lock-renew.max-expire-millis": "10m"})
         self.assertEqual((self.post("/envelope", "forgotten", to=server).status, self.rows()), (500, 0))
         self.assertTrue(server.has_logged("pass its transaction"))
         self.assertEqual((self.post("/envelope", to=server).status, self.rows()), (200, 1))
@@ -50,7 +47,7 @@ class PluginRuleCases:
         self.assertEqual((self.folder / "runs").read_text().split(), ["kept"])
 
     def test_a_double_click_gets_the_first_response(self):
-        server = self.launch(self.stack, NEW | {"wait-millis": "60s"})
+        server = self.launch(self.stack, {"wait-millis": "60s"})
         first = self.threads.submit(self.keyless, server, "A", "wait")
         wait_for("the handler to start", self.runs)
         second = self.threads.submit(self.keyless, server, "A")
@@ -63,16 +60,16 @@ class PluginRuleCases:
         self.assertEqual(self.runs(), 1)
 
     def test_there_and_back_is_no_double_click(self):
-        server = self.launch(self.stack, NEW)
+        server = self.launch(self.stack)
         self.assertEqual([self.keyless(server, name).status for name in "ABA"], [201, 201, 409])
 
     def test_a_short_retention_lets_the_same_order_run_again(self):
-        server = self.launch(self.stack, NEW | {"operations.item.record-expire-millis": 1000})
+        server = self.launch(self.stack, {"operations.item.record-expire-millis": 1000})
         first = self.keyless(server, "A")
         wait_for("a second run", lambda: self.keyless(server, "A").status == 201 and self.runs() > 1)
         self.assertEqual(first.status, 201)
 
-    def test_a_mistake_in_a_route_stops_the_start_or_draws_a_warning(self):
+    def test_a_mistake_in_a_route_stops_the_start(self):
         for message, wrong in (("no route uses 'payOrder'", {"operations.payOrder.key-expression": "#body.id"}),
                                ("'order', but its route has 'id'",
                                 {"operations.item.key-expression": "#parameters['order']"}),
@@ -82,9 +79,7 @@ class PluginRuleCases:
                 source = self.db.source | {"database": self.Database().name, "create-schema": True}
                 settings = wrong | {"datasources.primary": source}
                 with self.assertRaisesRegex(Exception, message):
-                    self.launch(self.stack, NEW | settings, connections=2)
-                server = self.launch(self.stack, settings, connections=2)
-                wait_for("the warning", functools.partial(server.has_logged, message))
+                    self.launch(self.stack, settings, connections=2)
 
     def test_the_start_warns_about_one_connection_and_an_idle_setting(self):
         self.assertTrue(self.server.has_logged("seems to have one connection"))

@@ -22,17 +22,13 @@ inline const nebis::Policy checkout{
 
 /// Calls `add(path, policy)` for each route of tests/bindings/sender_cases.py, if the folder has the file `senders`.
 inline void add_sender_routes(const auto& add) {
-    using nebis::DefaultsVersion, nebis::Policy;
+    using nebis::Policy;
     if (!std::filesystem::exists("senders")) return;
-    for (const auto& [name, defaults] :
-         {std::pair("v3", DefaultsVersion::v0_3), std::pair("v4", DefaultsVersion::v0_4)})
-        for (Policy policy :
-             {Policy{.operation = "content"}, Policy{.operation = "public", .scope = nebis::Scope::shared},
-              Policy{.operation = "order", .key = "#body.order"}, by_header("keyed"), by_header("known")}) {
-            policy.operation = std::string("/") + name + "/" + policy.operation;
-            policy.defaults = defaults;
-            add(policy.operation, policy);
-        }
+    for (Policy policy : {Policy{.operation = "content"}, Policy{.operation = "public", .scope = nebis::Scope::shared},
+                          Policy{.operation = "order", .key = "#body.order"}, by_header("keyed"), by_header("known")}) {
+        policy.operation = "/" + policy.operation;
+        add(policy.operation, policy);
+    }
 }
 
 inline void pause_if_slow(std::string_view body) {

@@ -31,7 +31,7 @@ constexpr milliseconds chaos_lease{2000};
 struct ChaosService {
     ChaosService(const std::string& folder, const std::string& topic, milliseconds work)
         : ledger(folder + "/ledger"),
-          engine(open_engine(folder + "/nebis.yaml", {"brokers.test.retry.max-attempts=50", "defaults=0.4"})),
+          engine(open_engine(folder + "/nebis.yaml", {"brokers.test.retry.max-attempts=50"})),
           database(sqlite::Database::open(engine).value()),
           appending(subscribe(engine, {topic, topic + "-file"}, {.operation = "append", .lease = chaos_lease},
                               [this, work](const Message& message) {

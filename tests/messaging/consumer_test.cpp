@@ -90,7 +90,6 @@ TEST_F(ConsumerLoop, threads_keep_each_groups_order_within_the_prefetch_while_ev
 }
 
 TEST_F(ConsumerLoop, an_outage_of_the_only_partition_keeps_its_order) {
-    policy_.defaults = DefaultsVersion::v0_4;
     script_.total = 20;
     script_.groups = 1;
     int runs = 0, next = 0;

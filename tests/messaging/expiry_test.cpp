@@ -33,7 +33,7 @@ protected:
     }
 
     test::TemporaryFolder folder_;
-    Engine engine_ = test::sqlite_engine(folder_, "defaults: '0.4'").value();
+    Engine engine_ = test::sqlite_engine(folder_).value();
     Policy policy_{.operation = "points", .retention = std::chrono::milliseconds(100)};
     int runs_ = 0;
 };
@@ -47,7 +47,6 @@ TEST_F(MessageExpiry, a_rewind_is_parked_and_an_old_backlog_runs) {
     EXPECT_EQ(decisions[0].reason, "expired");
     EXPECT_EQ(decisions[1].action, Action::acknowledge);
     EXPECT_EQ(runs_, 1);
-    EXPECT_THAT(engine_.metrics(), testing::Not(testing::HasSubstr("nebis_unenforced_total{")));
 }
 
 TEST_F(MessageExpiry, offsets_before_an_upgrade_or_a_crash_count_as_handled) {
@@ -64,18 +63,14 @@ TEST_F(MessageExpiry, a_topic_that_was_created_again_runs) {
     for (const int offset : {0, 1}) EXPECT_EQ(processor.process(at(offset, now)).action, Action::acknowledge);
 }
 
-TEST_F(MessageExpiry, the_old_defaults_run_a_rewind_but_no_late_resend) {
-    policy_.defaults = DefaultsVersion::v0_2;
+TEST_F(MessageExpiry, a_late_resend_runs_only_if_the_message_had_no_effect) {
     handle_long_ago({0, 1});
     const auto parked_as = [](const char* reason) {
         return Message{.id = "0", .headers = {{"nebis-reason", reason}, {"nebis-operation", "points"}}};
     };
     EXPECT_EQ(start().process(parked_as("outcome-unknown")).reason, "expired");
     EXPECT_EQ(start().process(parked_as("poison")).action, Action::acknowledge);
-    EXPECT_EQ(start().process(at(1)).action, Action::acknowledge);
-    EXPECT_EQ(runs_, 2);
-    EXPECT_THAT(engine_.metrics(),
-                testing::HasSubstr(R"(nebis_unenforced_total{operation="points",rule="parks_expired_messages"} 1)"));
+    EXPECT_EQ(runs_, 1);
 }
 
 TEST_F(MessageExpiry, a_rewind_within_the_retention_is_a_duplicate) {
@@ -101,7 +96,7 @@ TEST(HandledRanges, joining_keeps_every_offset) {
 
 TEST(MessageCrashes, runs_without_an_end_count_with_claim_inside) {
     const test::TemporaryFolder folder;
-    const Engine engine = test::sqlite_engine(folder, "defaults: '0.4'").value();
+    const Engine engine = test::sqlite_engine(folder).value();
     const auto fail = [](const Message&, sqlite3*) { throw NotExecuted("not yet"); };
     const auto processor = Processor::make(engine, "group", {.operation = "points", .claim = Claim::inside},
                                            sqlite::atomic(sqlite::Database::open(engine).value(), fail))

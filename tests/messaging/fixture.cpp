@@ -60,7 +60,6 @@ int shell(const std::string& command) {
 }
 
 void BrokerTest::expect_safe_rewind(const std::function<void()>& rewind) {
-    policy_.defaults = DefaultsVersion::v0_4;
     policy_.retention = std::chrono::milliseconds(500);
     publish(orders(6));
     {
@@ -79,7 +78,6 @@ void BrokerTest::expect_safe_rewind(const std::function<void()>& rewind) {
 }
 
 void BrokerTest::expect_ids_by_position() {
-    policy_.defaults = DefaultsVersion::v0_4;
     publish({{.body = "equal"}, {.body = "equal"}});
     const Running running(consumer([&](const messaging::Message& message) {
         effects_.add(message.id);

@@ -193,7 +193,6 @@ TEST_F(Kafka, messages_without_an_id_run_and_keep_their_key_when_parked) { expec
 using SlowKafka = Kafka;
 
 TEST_F(SlowKafka, messages_of_real_producers_run_once) {
-    policy_.defaults = DefaultsVersion::v0_4;
     ASSERT_EQ(shell("'" NEBIS_SOURCE_DIR "/tests/messaging/producers/publish' kafka " +
                     kafka_broker().server().address() + " " + route_.topic),
               0);

@@ -17,8 +17,6 @@ using testing::HasSubstr;
 
 class ParkedMessages : public BrokerTest {
 protected:
-    ParkedMessages() { policy_.defaults = DefaultsVersion::v0_4; }
-
     /// Runs the program `nebis`, and returns what it printed.
     std::string cli(const std::string& arguments, int expected_code = 0) const {
         const std::string program = std::filesystem::canonical("/proc/self/exe").replace_filename("nebis");
@@ -90,7 +88,6 @@ TEST_F(ParkedMessages, a_message_with_steps_resumes_when_its_unknown_step_is_set
 }
 
 TEST_F(ParkedMessages, a_stopped_message_resumes_when_its_difference_is_accepted) {
-    policy_.defaults = DefaultsVersion::v0_5;
     policy_.steps = {"charge"};
     const auto charge = engine_.step(policy_, {.operation = "charge"}, [this] { effects_.add("charge"); });
     const Running running(consumer([&](const Message&, Execution& request) {
@@ -109,7 +106,6 @@ TEST_F(ParkedMessages, a_stopped_message_resumes_when_its_difference_is_accepted
 }
 
 TEST_F(ParkedMessages, an_operator_lists_resends_and_discards) {
-    policy_.defaults = DefaultsVersion::v0_2;
     publish({points("o1"), {.body = "no key"}});
     {
         const Running running(consumer(ledger()));

@@ -321,16 +321,5 @@ TEST_F(MessageProcessor, a_record_without_the_address_still_answers) {
     EXPECT_TRUE(ran_.empty());
 }
 
-TEST_F(MessageProcessor, a_pinned_scheme_is_written_and_the_newest_is_read) {
-    const Engine engine = test::sqlite_engine(folder_, "request-hash-scheme: 3").value();
-    const Processor pinned = Processor::make(engine, "group", {.operation = "points"}, recorder()).value();
-    words(make(recorder()), {{.id = "4"}});
-    EXPECT_THAT(words(pinned, {{.id = "4"}, {.id = "3"}}), ElementsAre("ack", "ack"));
-    EXPECT_THAT(ran_, ElementsAre("4", "3"));
-    for (const std::string& id : ran_)
-        EXPECT_EQ(engine.inspect(pinned.operation(), pinned.request({.id = id})).value()->request_hash.scheme,
-                  std::stoi(id));
-}
-
 }  // namespace
 }  // namespace nebis::messaging

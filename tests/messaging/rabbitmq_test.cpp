@@ -200,7 +200,6 @@ TEST_F(RabbitMq, another_routing_key_is_a_mismatch_but_a_trip_through_a_retry_qu
 }
 
 TEST_F(RabbitMq, a_message_that_fails_while_others_succeed_is_poison) {
-    policy_.defaults = DefaultsVersion::v0_4;
     engine_ = open_engine(file_, {"brokers.test.retry.max-attempts=2"});
     std::atomic<int> failures = 0;
     const Running running(consumer([&](const Message& message) {
@@ -318,7 +317,6 @@ TEST_F(RabbitMq, reviews_do_not_use_up_the_delivery_limit_of_a_dead_letter) {
 using SlowRabbitMq = RabbitMq;
 
 TEST_F(SlowRabbitMq, messages_of_real_producers_run_once) {
-    policy_.defaults = DefaultsVersion::v0_4;
     ASSERT_EQ(shell("'" NEBIS_SOURCE_DIR "/tests/messaging/producers/publish' rabbitmq " +
                     rabbitmq_broker().server().address() + " " + route_.group),
               0);

@@ -19,8 +19,6 @@ using messaging::Message;
 
 class ConsumerRecovery : public BrokerTest {
 protected:
-    ConsumerRecovery() { policy_.defaults = DefaultsVersion::v0_4; }
-
     int records(RecordStatus status) const {
         const auto connection = database_.borrow(Deadline::max()).value();
         const std::string query = "SELECT 1 FROM idempotent_record WHERE biz_type = 'points' AND status = " +
@@ -51,7 +49,6 @@ protected:
 };
 
 TEST_F(ConsumerRecovery, only_the_running_message_is_claimed) {
-    policy_.defaults = DefaultsVersion::v0_2;
     publish(orders(60));
     const Running running(consumer([&](const Message&) { EXPECT_EQ(records(RecordStatus::processing), 1); }));
     EXPECT_TRUE(reaches("acknowledged", 60));
@@ -105,7 +102,7 @@ TEST_F(ConsumerCrashes, crashes_count_with_claim_inside) {
 }  // namespace
 
 int run_crashing_consumer(const std::string& file, const Route& route) {
-    const Engine engine = open_engine(file, {"defaults=0.4"});
+    const Engine engine = open_engine(file);
     const auto body = [](const Message& message, sqlite3*) {
         if (message.text("/order").value() == "o3") (void)std::raise(SIGKILL);
     };

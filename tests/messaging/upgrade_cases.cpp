@@ -31,13 +31,6 @@ TEST(ConsumerUpgrade, messages_of_release_0_2_0_are_duplicates) {
     const Route route{"upgrade-orders", "upgrade-points"};
     const auto messages = messages_before_the_upgrade();
     broker().create(route.topic, {route.group});
-    if (const char* old_consumer = std::getenv("NEBIS_RECORD_WITH")) {  // NOLINT(concurrency-mt-unsafe)
-        const TemporaryFolder old;
-        broker().publish(route.topic, messages);
-        ASSERT_EQ(shell(old_consumer + (" " + kind) + " " + write_configuration(old, broker().settings()) + " " +
-                        std::to_string(messages.size()) + " && sqlite3 " + old.file("nebis.db") + " .dump >" + records),
-                  0);
-    }
 
     const TemporaryFolder folder;
     std::ifstream dump(records);
@@ -48,15 +41,13 @@ TEST(ConsumerUpgrade, messages_of_release_0_2_0_are_duplicates) {
     EXPECT_EQ(sqlite3_exec(database, statements.c_str(), nullptr, nullptr, nullptr), SQLITE_OK);
     sqlite3_close(database);
 
-    for (const char* defaults : {"defaults=0.2", "defaults=0.3"}) {
-        const Engine engine = open_engine(write_configuration(folder, broker().settings()), {defaults});
-        broker().publish(route.topic, messages);
-        const Running running(
-            subscribe(engine, route,
-                      {.operation = "points", .key = "#headers['Idempotency-Key'] ?: #parameters['id'] ?: #body.order"},
-                      [](const messaging::Message& message) { ADD_FAILURE() << "ran again: " << message.body; }));
-        EXPECT_TRUE(eventually([&] { return counted(engine, "acknowledged") >= std::ssize(messages); })) << defaults;
-    }
+    const Engine engine = open_engine(write_configuration(folder, broker().settings()));
+    broker().publish(route.topic, messages);
+    const Running running(
+        subscribe(engine, route,
+                  {.operation = "points", .key = "#headers['Idempotency-Key'] ?: #parameters['id'] ?: #body.order"},
+                  [](const messaging::Message& message) { ADD_FAILURE() << "ran again: " << message.body; }));
+    EXPECT_TRUE(eventually([&] { return counted(engine, "acknowledged") >= std::ssize(messages); }));
 }
 
 }  // namespace

@@ -72,9 +72,9 @@ protected:
     std::unique_ptr<SqlServer> database_ = GetParam() == "redis" ? nullptr : SqlServer::start(GetParam());
 };
 
-TEST_P(EdgesOnServers, a_retry_crosses_the_change_of_hash_scheme_and_noise_in_both_directions) {
+TEST_P(EdgesOnServers, a_retry_crosses_a_change_of_the_default_noise_in_both_directions) {
     const Policy pay{.operation = "pay"};
-    const Engine before = engine("request-hash-scheme: 2"), after = engine("default-noise: false");
+    const Engine before = engine(), after = engine("default-noise: false");
     ASSERT_EQ(send(before, pay, R"({"n":1,"requestId":"A"})").outcome, Outcome::fresh);
     EXPECT_EQ(send(after, pay, R"({"n":1,"requestId":"A"})").outcome, Outcome::replayed);
     EXPECT_EQ(send(after, pay, R"({"n":2,"requestId":"A"})").outcome, Outcome::fresh);

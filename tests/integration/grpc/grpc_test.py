@@ -1,6 +1,7 @@
 """Calls server.cpp with grpcio, through the synchronous and the callback API."""
 import collections
 import concurrent.futures
+import contextlib
 import json
 import os
 import re
@@ -8,6 +9,7 @@ import sqlite3
 import subprocess
 import unittest
 import unittest.mock
+from pathlib import Path
 
 import grpc
 from bank_pb2 import ErrorInfo, Payment, Receipt, Settlement, Status
@@ -263,7 +265,7 @@ class Cases:
 
     def check_rollback(self, claim):
         store = ("driver=sqlite", f"path=rollback-{claim}.db", "create-schema=true")
-        settings = ("defaults=0.4", f"claim={claim}", *(f"datasources.primary.{setting}" for setting in store))
+        settings = (f"claim={claim}", *(f"datasources.primary.{setting}" for setting in store))
         one, other = (self.own_server(*settings)[2] for _ in range(2))
         for _ in range(2):
             self.assertEqual(self.call(method="PayAtomically", on=one, key="fault", code=13),
@@ -298,13 +300,13 @@ class Cases:
         self.assert_problem(call(1, rate=2), StatusCode.INVALID_ARGUMENT, "mismatch")
 
     def test_records_of_hash_scheme_3_still_answer(self):
-        pinned = self.own_server("request-hash-scheme=3")[2]
-        for key in (self.key, False):
-            first = self.call(method="PayByContent", key=key, order_id=self.key, on=pinned)
-            self.assert_replay(self.call(method="PayByContent", key=key, order_id=self.key), first)
-        self.call(method="PayByContent", key=False, order_id="newer first")
-        self.assertEqual(self.call(method="PayByContent", key=False, order_id="newer first", on=pinned).code,
-                         StatusCode.UNAVAILABLE)
+        with contextlib.closing(sqlite3.connect(self.folder / "scheme-3.db")) as database:
+            database.executescript(Path(__file__).with_name("scheme_3.sql").read_text() +
+                                   "UPDATE idempotent_record SET expire_time = (unixepoch() + 3600) * 1000")
+        upgraded = self.own_server("datasources.primary.driver=sqlite", "datasources.primary.path=scheme-3.db")[2]
+        for key, text in (("scheme-3", "run 26675.1"), (False, "run 26675.2")):
+            first = Ending(StatusCode.OK, text, {"x-receipt": text, "proof-bin": b"\0\xff"})
+            self.assert_replay(self.call(method="PayByContent", key=key, order_id="scheme-3", on=upgraded), first)
 
     def test_a_reply_that_is_too_large_to_store_reaches_the_first_caller(self):
         self.assertGreater(len(self.call(padding=20_000).text), 20_000)

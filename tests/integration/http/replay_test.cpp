@@ -193,8 +193,8 @@ TEST_F(HttpReplay, C34_a_part_says_in_its_replay_too_which_part_it_is) {
     EXPECT_EQ(runs, 1);
 }
 
-TEST_F(HttpReplay, new_defaults_release_a_retryable_refusal_and_replay_all_safe_headers) {
-    web.emplace(engine("nebis: {idempotent: {defaults: '0.3'}}"), ServerOptions{.listen = "127.0.0.1:0"});
+TEST_F(HttpReplay, a_retryable_refusal_releases_the_key_and_all_safe_headers_are_replayed) {
+    web.emplace(engine(), ServerOptions{.listen = "127.0.0.1:0"});
     web->post("/orders", by_header(), [this](const Request&) {
         if (++runs == 1) return Reply{409, "", {{"Retry-After", "1"}}};
         return runs == 2 ? Reply{200, "", {{"Idempotency-Outcome", "not-executed"}}} : talkative(runs);

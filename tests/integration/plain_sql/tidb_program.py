@@ -99,7 +99,7 @@ def main() -> None:
         assert servers.stdout
         address = servers.stdout.readline().split()[1]
         assert servers.stdout.readline() == "ready\n"
-        pathlib.Path("nebis.yaml").write_text('nebis:\n  idempotent:\n    defaults: "0.4"\n    datasources:\n'
+        pathlib.Path("nebis.yaml").write_text('nebis:\n  idempotent:\n    datasources:\n'
                                               f'      primary: {{url: "mysql://nebis:app-secret@{address}/app"}}\n')
         assert "CREATE TABLE" in nebis("migrate", "plan")
         nebis("migrate", "up")

@@ -23,8 +23,7 @@ protected:
         sqlite::add_to(parts.drivers);
         redis::add_to(parts.drivers);
         parts.options.use_environment = false;
-        parts.options.sets = {"defaults=0.6",
-                              "service=shop",
+        parts.options.sets = {"service=shop",
                               "local-cache-millis=0",
                               "budget-millis=20s",
                               "lock-expire-millis=60s",

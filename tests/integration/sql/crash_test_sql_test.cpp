@@ -41,12 +41,11 @@ protected:
     Shop open(const std::string& fatal, const std::string& lease) const {
         const sqlite::Database file = open_file();
         const SqlDatabase database = server_ ? server_->database() : SqlDatabase{{}, sqlite::runner(file)};
-        const Engine engine =
-            Engine::make({.store = server_ ? database.store(records_) : sqlite::store(file),
-                          .options = {.sets = {"defaults=0.7", "service=shop", "lock-expire-millis=" + lease},
-                                      .use_environment = false},
-                          .log = [](const std::string&) {}})
-                .value();
+        const Engine engine = Engine::make({.store = server_ ? database.store(records_) : sqlite::store(file),
+                                            .options = {.sets = {"service=shop", "lock-expire-millis=" + lease},
+                                                        .use_environment = false},
+                                            .log = [](const std::string&) {}})
+                                  .value();
         const auto reach = [fatal](const std::string& point) {
             if ("die " + point == fatal) (void)std::raise(SIGKILL);
         };

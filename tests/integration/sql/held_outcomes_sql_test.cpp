@@ -11,11 +11,10 @@ namespace {
 
 class HeldOutcomes : public testing::TestWithParam<std::string> {
 protected:
-    Engine engine(const std::string& defaults) const {
+    Engine engine() const {
         Engine::Parts parts;
         parts.store = store();
-        parts.options.sets = {"defaults=" + defaults, "budget-millis=20s", "lock-expire-millis=60s",
-                              "service=" + bench_->table().name()};
+        parts.options.sets = {"budget-millis=20s", "lock-expire-millis=60s", "service=" + bench_->table().name()};
         parts.options.use_environment = false;
         return Engine::make(std::move(parts)).value();
     }
@@ -40,18 +39,16 @@ private:
 };
 
 TEST_P(HeldOutcomes, a_handler_that_reports_an_unknown_outcome_does_not_run_again) {
-    for (const std::string defaults : {"0.4", "0.5"}) {
-        const Engine instance = engine(defaults);
-        const Operation pay = instance.operation(policy(Mode::atomic)).value();
-        int runs = 0;
-        const Handler times_out =
-            Handler::atomic(bench().database().runner, [&](const Request&, void*, Execution&) -> Response {
-                ++runs;
-                throw OutcomeUnknown("the bank did not answer");
-            });
-        for (int i = 0; i < 2; ++i) instance.run(pay, request(defaults), times_out);
-        EXPECT_EQ(runs, defaults == "0.5" ? 1 : 2);
-    }
+    const Engine instance = engine();
+    const Operation pay = instance.operation(policy(Mode::atomic)).value();
+    int runs = 0;
+    const Handler times_out =
+        Handler::atomic(bench().database().runner, [&](const Request&, void*, Execution&) -> Response {
+            ++runs;
+            throw OutcomeUnknown("the bank did not answer");
+        });
+    for (int i = 0; i < 2; ++i) instance.run(pay, request("k"), times_out);
+    EXPECT_EQ(runs, 1);
 }
 
 TEST_P(HeldOutcomes, an_unknown_outcome_holds_the_key_with_either_claim) {
@@ -94,7 +91,7 @@ TEST_P(HeldOutcomes, a_duplicate_that_waits_for_the_transaction_finds_the_key_he
 }
 
 TEST_P(HeldOutcomes, an_operation_becomes_atomic_only_after_its_unknown_outcomes_are_settled) {
-    const Engine earlier = engine("0.5");
+    const Engine earlier = engine();
     const Operation pay = earlier.operation(policy(Mode::execute)).value();
     earlier.run(pay, request("k"),
                 Handler([](const Request&, Execution&) -> Response { throw OutcomeUnknown("lost"); }));
@@ -104,11 +101,11 @@ TEST_P(HeldOutcomes, an_operation_becomes_atomic_only_after_its_unknown_outcomes
                    ->run("SELECT count(*) FROM idempotent_note WHERE topic LIKE 'operation.%' AND name LIKE '%pay@" +
                          bench().table().name() + "'") == "1";
     }));
-    const auto refused = engine("0.5").operation(policy(Mode::atomic));
+    const auto refused = engine().operation(policy(Mode::atomic));
     ASSERT_FALSE(refused);
     EXPECT_EQ(refused.error().code(), "records-hidden");
     ASSERT_TRUE(earlier.purge(pay, request("k"), "the bank has no such payment").value());
-    EXPECT_TRUE(engine("0.5").operation(policy(Mode::atomic)));
+    EXPECT_TRUE(engine().operation(policy(Mode::atomic)));
 }
 
 /// Commits, and reports a lost reply after `meanwhile`.
@@ -131,7 +128,7 @@ private:
 };
 
 TEST_P(HeldOutcomes, a_commit_without_a_reply_stays_in_doubt_if_its_key_was_purged_and_used_again) {
-    const Engine first = engine("0.5"), second = engine("0.5");
+    const Engine first = engine(), second = engine();
     const auto body = [](const Request&, void*, Execution&) { return Response{201, {}, "paid", false}; };
     const auto runner = std::make_shared<LosesReply>(bench().runner(), [&] {
         const Operation pay = second.operation(policy(Mode::atomic)).value();

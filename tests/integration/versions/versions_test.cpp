@@ -89,11 +89,11 @@ Fleet on_mariadb() {
 /// The release of today.
 class Today {
 public:
-    Today(std::shared_ptr<Store> store, const std::string& settings, Policy policy = {}) {
+    explicit Today(std::shared_ptr<Store> store, Policy policy = {}) {
         Engine::Parts parts;
         parts.store = std::move(store);
         parts.gate = local::gate();
-        parts.configuration = "nebis: {idempotent: {local-cache-millis: 0, " + settings + "}}";
+        parts.configuration = "nebis: {idempotent: {local-cache-millis: 0}}";
         parts.options.use_environment = false;
         parts.log = test::quiet_log;
         engine_.emplace(Engine::make(std::move(parts)).value());
@@ -117,15 +117,13 @@ private:
     std::optional<Operation> operation_;
 };
 
-const std::string as_the_fleet = "request-hash-scheme: 1";
-
 class TwoReleases : public testing::TestWithParam<Fleet (*)()> {
 protected:
     void SetUp() override {
         fleet_.store->create_schema(std::chrono::steady_clock::now() + std::chrono::seconds(20)).value();
     }
     PreviousRelease before() const { return {fleet_.connect(), "idempotent_record"}; }
-    Today today(const std::string& settings = as_the_fleet) const { return {fleet_.store, settings}; }
+    Today today() const { return Today(fleet_.store); }
     static std::string fresh(const std::string& name) {
         static int number = 0;
         return name + "-" + std::to_string(++number);
@@ -149,15 +147,12 @@ TEST_P(TwoReleases, C67_what_the_one_before_wrote_is_replayed_and_told_from_anot
     const std::string key = fresh("written-before"), given_back = fresh("given-back"), held = fresh("held");
     ASSERT_EQ(old.order(key, "1", work()).told, Told::ran);
     ASSERT_EQ(old.order(given_back, "1", [](std::string&) { return false; }).told, Told::unavailable);
-    for (const std::string& settings : {as_the_fleet, std::string("enabled: true")}) {
-        const Today now = today(settings);
-        const Answer again = now.order(key, "1", handler());
-        EXPECT_EQ(again.outcome, Outcome::replayed);
-        EXPECT_EQ(again.response, (Response{201, {}, "order 1", false}));
-        EXPECT_EQ(now.order(key, "2", handler()).outcome, Outcome::mismatch);
-        EXPECT_EQ(runs_, 1);
-    }
     const Today now = today();
+    const Answer again = now.order(key, "1", handler());
+    EXPECT_EQ(again.outcome, Outcome::replayed);
+    EXPECT_EQ(again.response, (Response{201, {}, "order 1", false}));
+    EXPECT_EQ(now.order(key, "2", handler()).outcome, Outcome::mismatch);
+    EXPECT_EQ(runs_, 1);
     ASSERT_EQ(old.order(held, "1",
                         [&](std::string& body) {
                             EXPECT_EQ(now.order(held, "1", handler()).outcome, Outcome::in_progress);
@@ -166,33 +161,15 @@ TEST_P(TwoReleases, C67_what_the_one_before_wrote_is_replayed_and_told_from_anot
                   .told,
               Told::ran);
     EXPECT_EQ(now.order(held, "1", handler()).response.body, "order 2");
-    EXPECT_EQ(today("enabled: true").order(given_back, "1", handler()).outcome, Outcome::fresh);
+    EXPECT_EQ(today().order(given_back, "1", handler()).outcome, Outcome::fresh);
     EXPECT_EQ(old.order(given_back, "1", work()).body, "order 3");
     EXPECT_EQ(runs_, 3);
-}
-
-TEST_P(TwoReleases, C67_what_this_one_writes_for_it_the_one_before_replays_and_tells_from_another_request) {
-    const Today now = today();
-    const PreviousRelease old = before();
-    const std::string key = fresh("written-now"), held = fresh("held");
-    ASSERT_EQ(now.order(key, "1", handler()).outcome, Outcome::fresh);
-    const auto again = old.order(key, "1", work());
-    EXPECT_EQ(again.told, Told::replayed);
-    EXPECT_EQ(again.body, "order 1");
-    EXPECT_EQ(old.order(key, "2", work()).told, Told::mismatch);
-    const Handler slow([&](const Request&, Execution&) {
-        EXPECT_EQ(old.order(held, "1", work()).told, Told::in_progress);
-        return Response{201, {}, next(), false};
-    });
-    ASSERT_EQ(now.order(held, "1", slow).outcome, Outcome::fresh);
-    EXPECT_EQ(old.order(held, "1", work()).body, "order 2");
-    EXPECT_EQ(runs_, 2);
 }
 
 TEST_P(TwoReleases, C67_a_record_of_the_new_scheme_is_refused_by_the_one_before_and_never_run_again) {
     const std::string key = fresh("too-new");
     (void)before();  // it registers the operation
-    ASSERT_EQ(today("enabled: true").order(key, "1", handler()).outcome, Outcome::fresh);
+    ASSERT_EQ(today().order(key, "1", handler()).outcome, Outcome::fresh);
     EXPECT_EQ(before().order(key, "1", work()).told, Told::unavailable);
     EXPECT_EQ(before().order(key, "2", work()).told, Told::unavailable);
     EXPECT_EQ(today().order(key, "1", handler()).response.body, "order 1");
@@ -202,7 +179,7 @@ TEST_P(TwoReleases, C67_a_record_of_the_new_scheme_is_refused_by_the_one_before_
 
 TEST_P(TwoReleases, the_one_before_does_not_start_an_operation_that_this_one_registered_first) {
     fleet_.connect().run("DELETE FROM idempotent_key_rule");
-    (void)today("enabled: true");
+    (void)today();
     EXPECT_THROW((void)before(), std::runtime_error);
     fleet_.connect().run("DELETE FROM idempotent_key_rule");
 }
@@ -215,16 +192,15 @@ TEST_P(TwoReleases, S57_a_claim_inside_a_transaction_is_compared_under_the_row_s
     const Handler places = Handler::atomic(fleet_.runner, [this](const Request&, void*, Execution&) {
         return Response{201, {}, next(), false};
     });
-    const Today old(fleet_.store, as_the_fleet, inside), now(fleet_.store, "enabled: true", inside);
+    const PreviousRelease old = before();
+    const Today now(fleet_.store, inside);
     const std::string one = fresh("inside"), other = fresh("inside");
-    ASSERT_EQ(old.order(one, "1", places).response.body, "order 1");
+    ASSERT_EQ(old.order(one, "1", work()).body, "order 1");
     ASSERT_EQ(now.order(other, "1", places).response.body, "order 2");
-    for (const Today* const release : {&old, &now}) {
-        EXPECT_EQ(release->order(one, "1", places).response.body, "order 1");
-        EXPECT_EQ(release->order(other, "1", places).response.body, "order 2");
-        EXPECT_EQ(release->order(one, "2", places).outcome, Outcome::mismatch);
-        EXPECT_EQ(release->order(other, "2", places).outcome, Outcome::mismatch);
-    }
+    EXPECT_EQ(now.order(one, "1", places).response.body, "order 1");
+    EXPECT_EQ(now.order(other, "1", places).response.body, "order 2");
+    EXPECT_EQ(now.order(one, "2", places).outcome, Outcome::mismatch);
+    EXPECT_EQ(now.order(other, "2", places).outcome, Outcome::mismatch);
     EXPECT_EQ(runs_, 2);
 }
 
@@ -241,8 +217,9 @@ TEST_P(TwoReleases, fault_56_side_by_side_and_back_again_nothing_runs_twice) {
         const std::lock_guard lock(mutex);
         return made[key].front();
     };
+    (void)before();  // it registers the operation
+    const Today now = today();
     {
-        const Today now = today();
         std::vector<std::jthread> clients;
         for (int caller = 0; caller < callers; ++caller)
             clients.emplace_back([&, caller] {
@@ -251,8 +228,8 @@ TEST_P(TwoReleases, fault_56_side_by_side_and_back_again_nothing_runs_twice) {
                     const std::string text = name + "-" + std::to_string(key);
                     const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(30);
                     std::string body;
-                    while (body.empty() && std::chrono::steady_clock::now() < until) {
-                        if ((caller + key) % 2 == 0)
+                    for (int turn = caller + key; body.empty() && std::chrono::steady_clock::now() < until; ++turn) {
+                        if (turn % 2 == 0)
                             body = old.order(text, "1", [&](std::string& b) { return b = make(key), true; }).body;
                         else
                             body = now.order(text, "1", Handler([&](const Request&, Execution&) {
@@ -264,13 +241,16 @@ TEST_P(TwoReleases, fault_56_side_by_side_and_back_again_nothing_runs_twice) {
                 }
             });
     }
-    // The new release is taken back: the one before serves alone.
+    // The new release is taken back: the one before serves alone, and refuses the records that it cannot read.
     const PreviousRelease old = before();
     for (int key = 0; key < keys; ++key) {
         const std::string text = name + "-" + std::to_string(key);
         EXPECT_EQ(made[key].size(), 1U) << "runs of " << text;
-        EXPECT_EQ(old.order(text, "1", work()).body, the_answer(key));
-        EXPECT_EQ(old.order(text, "2", work()).told, Told::mismatch);
+        EXPECT_EQ(now.order(text, "1", handler()).response.body, the_answer(key));
+        const auto again = old.order(text, "1", work());
+        const bool can_read = again.told != Told::unavailable;
+        EXPECT_EQ(again.body, can_read ? the_answer(key) : "");
+        EXPECT_EQ(old.order(text, "2", work()).told, can_read ? Told::mismatch : Told::unavailable);
     }
     EXPECT_EQ(runs_, keys);
 }
