@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/ascii.hpp"
-#include "base/defaults/behaviours.hpp"
 #include "base/detailed_rejection.hpp"
 #include "base/handler_pool.hpp"
 #include "identify/request_forms.hpp"
@@ -31,7 +30,6 @@ struct MethodState {
     base::HandlerPool pool;
     std::string path = {};
     Operation operation = {};
-    bool scheme_is_pinned = identify::pins_scheme_before_4(engine.setting("request-hash-scheme"));
 };
 
 /// One call. gRPC owns the context and the messages until the engine has answered, which is after the handler ended.
@@ -43,8 +41,7 @@ struct Exchange {
     Response keep(const grpc::Status& status) {
         own.status = status;
         const auto& classify = method->options.certainty;
-        const bool errors_roll_back =
-            method->body.runner && base::behaviours_of(method->operation).rolls_back_grpc_errors;
+        const bool errors_roll_back = method->body.runner != nullptr;
         Certainty certainty = classify ? classify(status) : certainty_of(status);
         if (errors_roll_back && !status.ok() && certainty == Certainty::done)
             certainty = certainty_after_rollback(status);
@@ -125,7 +122,6 @@ Request request_of(const MethodState& method, const Message& message) {
     auto forms = std::make_shared<identify::RequestForms>();
     forms->binary_body = canonical_encoder(message);
     forms->sent_bytes = message.ByteSizeLong();
-    forms->scheme_is_pinned = method.scheme_is_pinned;
     return {.method = "POST",
             .path = method.path,
             .content_type = "application/json",

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/defaults/route_rules.hpp"
 #include "base/detailed_rejection.hpp"
+#include "base/route_rules.hpp"
 #include "headers.hpp"
 #include "nebis/http.hpp"
 #include "problem_choice.hpp"
@@ -114,14 +114,13 @@ Response Exchange::State::keep(Response reply) {
     reply.headers = end_to_end(std::move(reply.headers));
     remove_reserved_headers(reply.headers, presentation->replayed_header);
     Reply seen{reply.status, std::move(reply.body), std::move(reply.headers)};
-    auto certainty = presentation->certainty ? presentation->certainty(seen) : certainty_of(seen);
+    auto certainty = presentation->certainty ? presentation->certainty(seen) : certainty_with_retry_after(seen);
     const bool rolls_back = rolls_back_errors && seen.status >= 400 && !stated_outcome(seen.headers);
     // The text of a refusal cannot hold a NUL byte.
     const bool can_be_refusal = seen.status < 500 && !reply.tombstone && seen.body.find('\0') == std::string::npos;
     if (rolls_back && !can_be_refusal) certainty = Certainty::not_executed;
     reply.body = std::move(seen.body);
-    reply.headers =
-        replayed_headers(seen.status, seen.headers, presentation->replay_headers, presentation->replays_all_headers);
+    reply.headers = replayed_headers(seen.headers, presentation->replay_headers);
     const auto reports_failure = [](const Header& one) { return same_name(one.name, base::returned_failure_header); };
     std::erase_if(reply.headers, reports_failure);
     if (std::erase_if(seen.headers, reports_failure) > 0)
@@ -199,9 +198,7 @@ Response Exchange::respond(Answer answer) const {
         response = std::move(answer.response);
         state_->sent_own_reply = own;
         // Stored headers are filtered again, because an older version or a manual edit may have written the record.
-        response.headers = own ? state_->headers
-                               : replayed_headers(response.status, response.headers, presentation.replay_headers,
-                                                  presentation.replays_all_headers);
+        response.headers = own ? state_->headers : replayed_headers(response.headers, presentation.replay_headers);
         if (!own) remove_reserved_headers(response.headers, presentation.replayed_header);
         if (response.status < 200 || response.status > 599)
             response.status = 200;  // a ResponseProducer need not set an HTTP status

@@ -133,17 +133,9 @@ bool keeps_header(std::string_view name, const std::vector<std::string>& further
     return among(further, name) && !among(per_response, name) && may_replay_header(name);
 }
 
-std::vector<Header> kept_headers(const std::vector<Header>& headers, const std::vector<std::string>& further) {
-    return replayed_headers(0, headers, further, false);
-}
-
-std::vector<Header> replayed_headers(int status, const std::vector<Header>& headers,
-                                     const std::vector<std::string>& further, bool all) {
-    // With a success or a redirect, Retry-After says when to ask for the result. With an error it invites a retry.
-    const bool keeps_retry_after = status >= 200 && status < 400;
+std::vector<Header> replayed_headers(const std::vector<Header>& headers, const std::vector<std::string>& further) {
     const auto keeps = [&](const Header& header) {
-        if (same_name(header.name, "Retry-After")) return all || keeps_retry_after;
-        return keeps_header(header.name, further) || (all && is_safe_to_replay(header));
+        return same_name(header.name, "Retry-After") || keeps_header(header.name, further) || is_safe_to_replay(header);
     };
     constexpr std::size_t ours = 3;  // room for the headers that Nebis adds
     std::vector<Header> kept;

@@ -47,11 +47,9 @@ void remove_unlisted_credentials(std::vector<Header>& headers, const std::vector
 /// True if the header is stored with a response: it is in `always_kept_headers` or in `further`. Credentials,
 /// per-response headers and hop-by-hop headers are never stored, even if `further` names them.
 bool keeps_header(std::string_view name, const std::vector<std::string>& further) noexcept;
-std::vector<Header> kept_headers(const std::vector<Header>& headers, const std::vector<std::string>& further);
 
-/// The stored headers of a response with this status. `all` keeps every header that is safe to replay.
-std::vector<Header> replayed_headers(int status, const std::vector<Header>& headers,
-                                     const std::vector<std::string>& further, bool all);
+/// The stored headers of a response: those of `keeps_header`, and every other one that is safe to replay.
+std::vector<Header> replayed_headers(const std::vector<Header>& headers, const std::vector<std::string>& further);
 
 /// The name under which the gateway stores `Set-Cookie` for a route with `replay-cookies`.
 inline constexpr std::string_view stored_cookie_header = "Idempotency-Set-Cookie";

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "keyless_repeats.hpp"
 
-#include "base/defaults/repeat_rules.hpp"
-#include "base/defaults/route_rules.hpp"
 #include "base/number.hpp"
+#include "base/repeat_rules.hpp"
+#include "base/route_rules.hpp"
 #include "headers.hpp"
 
 #include <chrono>

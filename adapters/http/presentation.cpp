@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // Apart from the dispatcher, because the C API needs it without a server.
-#include "base/defaults/behaviours.hpp"
 #include "dispatcher.hpp"
 #include "headers.hpp"
 #include "problems.hpp"
@@ -9,12 +8,12 @@ namespace nebis::http {
 
 Presentation presentation_from(const Engine& engine, const ServerOptions& options) {
     if (options.presentation) return *options.presentation;
-    Presentation presentation = presentation_of(engine, engine.defaults());
+    Presentation presentation = presentation_of(engine);
     if (presentation.documentation_url.empty()) presentation.documentation_url = options.documentation_path;
     return presentation;
 }
 
-Presentation presentation_of(const Engine& engine, DefaultsVersion defaults) {
+Presentation presentation_of(const Engine& engine) {
     Presentation presentation;
     presentation.documentation_url = engine.setting("http.documentation-url");
     if (auto name = engine.setting("http.replayed-header"); !name.empty())
@@ -25,9 +24,6 @@ Presentation presentation_of(const Engine& engine, DefaultsVersion defaults) {
         if (!cors || !is_cors_header(name)) presentation.replay_headers.emplace_back(name);
     presentation.in_progress_status = std::stoi(engine.setting("http.in-progress-status"));
     presentation.mismatch_status = std::stoi(engine.setting("http.mismatch-status"));
-    const base::Behaviours& behaviours = base::behaviours_of(defaults);
-    if (behaviours.releases_key_on_retry_after) presentation.certainty = certainty_with_retry_after;
-    if (behaviours.replays_all_headers) presentation.replays_all_headers = true;
     return presentation;
 }
 

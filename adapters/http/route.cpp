@@ -1,16 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/defaults/behaviours.hpp"
-#include "base/defaults/repeat_rules.hpp"
-#include "base/defaults/route_rules.hpp"
 #include "base/digest.hpp"
+#include "base/repeat_rules.hpp"
+#include "base/route_rules.hpp"
 #include "headers.hpp"
 #include "keyless_repeats.hpp"
 #include "nebis/http_route.hpp"
 #include "problem_choice.hpp"
-#include "telemetry/unenforced_rules.hpp"
 
 #include <algorithm>
-#include <atomic>
 #include <new>
 
 namespace nebis::http {
@@ -29,8 +26,8 @@ Certainty certainty_in_transaction(const Reply& reply) {
 }
 
 /// Nebis's own exceptions have their problem types, and a server's handler may take only a `std::exception`.
-bool is_for_server(const Operation& operation, const std::exception_ptr& failure) try {
-    if (failure && base::behaviours_of(operation).passes_exceptions_to_server) std::rethrow_exception(failure);
+bool is_for_server(const std::exception_ptr& failure) try {
+    if (failure) std::rethrow_exception(failure);
     return false;
 } catch (const IdempotentException&) {
     return false;
@@ -41,15 +38,13 @@ bool is_for_server(const Operation& operation, const std::exception_ptr& failure
 }
 
 Route::Parts register_route(const Engine& engine, Policy policy, std::shared_ptr<TransactionRunner> runner) {
-    if (!policy.defaults) policy.defaults = std::max(engine.defaults(), DefaultsVersion::v0_5);
     const bool is_atomic = runner != nullptr;
     // A browser shows the response to the second click.
     if (base::should_wait_for_double_click(engine, policy)) policy.on_duplicate = OnDuplicate::wait;
     Operation operation = engine.operation(policy, Handler::atomic(std::move(runner), {})).value();
-    Presentation presentation = presentation_of(engine, operation.defaults());
+    Presentation presentation = presentation_of(engine);
     presentation.rolls_back_errors = true;
-    if (is_atomic && base::behaviours_of(operation).frees_failures_without_effect)
-        presentation.certainty = certainty_in_transaction;
+    if (is_atomic) presentation.certainty = certainty_in_transaction;
     if (!policy.steps.empty()) presentation.certainty = certainty_with_steps;
     return {.engine = engine,
             .operation = std::move(operation),
@@ -97,19 +92,9 @@ struct Route::State {
     }
 
     /// Returns nothing if a repeat of this request is replayed like any other.
-    std::optional<KeylessArrival> arrival_of(const Request& request, const Engine& engine) const {
+    std::optional<KeylessArrival> arrival_of(const Request& request) const {
         if (!checks_keyless_repeats || !base::falls_back_to_content(operation, request)) return std::nullopt;
-        if (base::behaviours_of(operation).refuses_keyless_repeats) return KeylessArrival{now_in_unix_millis()};
-        const bool is_first = !has_warned.exchange(true);
-        telemetry::report_unenforced_rule(
-            engine, operation, &base::Behaviours::refuses_keyless_repeats,
-            {.message =
-                 is_first ? "a request has no key, so the same content is replayed even after it was undone" : ""});
-        return std::nullopt;
-    }
-
-    bool replays_double_click(const std::optional<KeylessArrival>& arrival) const {
-        return arrival && base::behaviours_of(operation).refuses_late_window_repeats;
+        return KeylessArrival{now_in_unix_millis()};
     }
 
     /// It blocks. The claim that follows reports an outage.
@@ -127,7 +112,7 @@ struct Route::State {
         if (answer.request_id.empty()) answer.request_id = random_request_id();
         judge_repeat(answer, arrival);
         const bool passes_failure =
-            is_for_server(operation, answer.failure) && remote::choose_problem(answer).word == "handler-failed";
+            is_for_server(answer.failure) && remote::choose_problem(answer).word == "handler-failed";
         const std::exception_ptr failure = passes_failure ? answer.failure : nullptr;
         Response response = exchange.respond(std::move(answer));
         if (handles_cors) cors.add_headers(origin, response);
@@ -140,7 +125,6 @@ struct Route::State {
     Presentation presentation;
     Cors cors;
     bool handles_cors, requires_body, checks_keyless_repeats, has_steps;
-    mutable std::atomic<bool> has_warned = false;
 };
 
 Route::Route(const Engine& engine, Policy policy, std::shared_ptr<TransactionRunner> runner)
@@ -154,8 +138,8 @@ Route::Route(Parts parts)
 Served Route::answer(const Result<Request>& request, Handler handler) const {
     if (auto response = state_->answer_at_once(request)) return {*std::move(response)};
     const Exchange exchange(std::shared_ptr<const Presentation>(state_, &state_->presentation));
-    auto arrival = state_->arrival_of(*request, engine_);
-    if (state_->replays_double_click(arrival)) state_->note_series(*arrival, *request, engine_, exchange);
+    auto arrival = state_->arrival_of(*request);
+    if (arrival) state_->note_series(*arrival, *request, engine_, exchange);
     Answer answer =
         engine_.run(state_->operation, *request, exchange.wrap(std::make_shared<const Handler>(std::move(handler))));
     return state_->respond(exchange, std::move(answer), state_->origin_of(*request), arrival);
@@ -165,11 +149,11 @@ void Route::answer_async(Result<Request> request, std::shared_ptr<const Handler>
                          std::function<void(Served)> send, std::stop_token gone) const {
     if (auto response = state_->answer_at_once(request)) return send({*std::move(response)});
     const Exchange exchange(std::shared_ptr<const Presentation>(state_, &state_->presentation));
-    auto arrival = state_->arrival_of(*request, engine_);
-    const bool blocks = state_->replays_double_click(arrival);
-    auto start = [engine = engine_, state = state_, exchange, arrival, blocks, request = *std::move(request),
+    auto arrival = state_->arrival_of(*request);
+    const bool blocks = arrival.has_value();
+    auto start = [engine = engine_, state = state_, exchange, arrival, request = *std::move(request),
                   handler = std::move(handler), &handlers, send = std::move(send), gone = std::move(gone)]() mutable {
-        if (blocks) state->note_series(*arrival, request, engine, exchange);
+        if (arrival) state->note_series(*arrival, request, engine, exchange);
         auto respond = [state, exchange, origin = state->origin_of(request), arrival, send = std::move(send)](
                            Answer answer) { send(state->respond(exchange, std::move(answer), origin, arrival)); };
         engine.run_async(state->operation, std::move(request), exchange.wrap(std::move(handler)), handlers,
@@ -189,13 +173,14 @@ void Route::mark_as_failure(Response& response) const {
 }
 
 bool Route::may_be_refusal(const std::exception_ptr& failure) const {
-    return is_for_server(state_->operation, failure) && base::is_unexplained(state_->operation, failure);
+    return is_for_server(failure) && base::is_unexplained(state_->operation, failure);
 }
 
 bool Route::is_refusal(const Response& response) const {
     if (response.status / 100 != 4) return false;
     const Reply reply{response.status, response.body, response.headers};
-    return (presentation().certainty ? presentation().certainty(reply) : certainty_of(reply)) == Certainty::done;
+    return (presentation().certainty ? presentation().certainty(reply) : certainty_with_retry_after(reply)) ==
+           Certainty::done;
 }
 
 const Operation& Route::operation() const noexcept { return state_->operation; }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // What an adapter that knows all of its routes can check at the start.
-#include "base/defaults/behaviours.hpp"
-#include "base/defaults/route_rules.hpp"
+#include "base/route_rules.hpp"
 #include "nebis/http_route.hpp"
 
 #include <algorithm>
@@ -30,24 +29,22 @@ std::string quoted_list(const std::vector<std::string>& names) {
     return text;
 }
 
-RouteProblem problem_of(const Route& route, std::string text) { return {std::move(text), route.refuses_unsafe_use()}; }
+RouteProblem route_error(std::string text) { return {std::move(text), true}; }
 
 }  // namespace
-
-bool Route::refuses_unsafe_use() const noexcept { return base::behaviours_of(operation()).refuses_unsafe_entry_points; }
 
 std::optional<RouteProblem> check_key(const Route& route, const RouteShape& shape) {
     const std::string expression = base::key_expression_of(route.operation());
     const std::string subject = "the key of '" + route.operation().name() + "' ";
     if (shape.has_several_spellings && expression.find("#path") != std::string::npos)
-        return problem_of(route, subject +
-                                     "uses #path, but its route takes several spellings of one path, so one request "
-                                     "can run several times; use #parameters['1']");
+        return route_error(subject +
+                           "uses #path, but its route takes several spellings of one path, so one request "
+                           "can run several times; use #parameters['1']");
     if (!shape.parameters || expression.find('?') != std::string::npos) return std::nullopt;  // it has a fallback
     for (const std::string& name : parameters_in(expression))
         if (std::ranges::count(*shape.parameters, name) == 0)
-            return problem_of(route, subject + "names the parameter '" + name + "', but its route has " +
-                                         (shape.parameters->empty() ? "none" : quoted_list(*shape.parameters)));
+            return route_error(subject + "names the parameter '" + name + "', but its route has " +
+                               (shape.parameters->empty() ? "none" : quoted_list(*shape.parameters)));
     return std::nullopt;
 }
 
@@ -59,8 +56,8 @@ std::optional<RouteProblem> check_sections(const Engine& engine, const std::vect
     const auto keyless =
         std::ranges::find_if(routes, [](const Route* route) { return base::names_no_key(route->operation()); });
     if (keyless == routes.end()) return RouteProblem{text + "; correct the name, or remove the section"};
-    return problem_of(**keyless, text + ", and the route of '" + (*keyless)->operation().name() +
-                                     "' names no key; correct the name, or remove the section, or name that key");
+    return route_error(text + ", and the route of '" + (*keyless)->operation().name() +
+                       "' names no key; correct the name, or remove the section, or name that key");
 }
 
 }  // namespace nebis::http

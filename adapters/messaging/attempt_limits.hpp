@@ -8,7 +8,7 @@ namespace nebis::messaging {
 /// A message whose record has this many attempts beyond `max-attempts` is taken to crash its consumers. The allowance
 /// is for attempts that ended without a run of the handler.
 inline constexpr std::uint32_t crash_allowance = 16;
-/// The same for a record whose last attempt is known to have had no end.
+/// The number of attempts without an end after which a message is parked as "poison".
 inline constexpr std::uint32_t max_crashed_attempts = 5;
 /// Nothing can succeed behind a bad message that blocks the only partition. So failures that do not count also have a
 /// limit, which is this many times `max-attempts`.

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "consumer_loop.hpp"
 
-#include "base/defaults/behaviours.hpp"
 #include "held_messages.hpp"
 #include "outage_detector.hpp"
 #include "telemetry/consumer_metrics.hpp"
@@ -261,8 +260,7 @@ private:
             --running_;
             if (parked_waits_) work_.notify_all();
             if (probe) probing_ = false;
-            if (options_.detects_outages)
-                for (std::size_t i = 0; i < batch.size(); ++i) watch_for_outage(*batch[i], decisions[i]);
+            for (std::size_t i = 0; i < batch.size(); ++i) watch_for_outage(*batch[i], decisions[i]);
             held_.decide(batch, std::move(decisions));
             if (source_) source_->wake();
         }
@@ -327,12 +325,11 @@ private:
     const Settings& settings_;
     const std::function<bool()>& stopping_;
     telemetry::ConsumerMetrics& metrics_;
-    const BatchOptions options_{
-        .claim_together = true,  // `work` chooses the size of a batch
-        .detects_outages = base::behaviours_of(consumer_.processor.operation()).pauses_on_outage,
-        .stopping = stopping_,
-        // Several threads share their commits with each other.
-        .claim_in_sequence = !settings_.claim_batches && settings_.threads == 1};
+    const BatchOptions options_{.claim_together = true,  // `work` chooses the size of a batch
+                                .detects_outages = true,
+                                .stopping = stopping_,
+                                // Several threads share their commits with each other.
+                                .claim_in_sequence = !settings_.claim_batches && settings_.threads == 1};
 
     // Only for the thread that talks to the broker.
     telemetry::LogLimit log_limit_;

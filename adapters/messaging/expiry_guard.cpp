@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "expiry_guard.hpp"
 
-#include "base/defaults/behaviours.hpp"
-#include "telemetry/unenforced_rules.hpp"
-
 namespace nebis::messaging {
 namespace {
 
@@ -33,26 +30,15 @@ bool ExpiryGuard::needs_check(const Try& attempt) {
 }
 
 Result<bool> ExpiryGuard::blocks(const Message& message, const Request& request) {
-    const bool resent = is_late_resend(message);
-    const bool enforced = resent || base::behaviours_of(operation_).parks_expired_messages;
-    const auto suspect = resent ? Result<bool>(true) : is_rewound(message);
-    if (!suspect && enforced) return suspect.error();
-    if (!suspect || !*suspect) return false;
+    const auto suspect = is_late_resend(message) ? Result<bool>(true) : is_rewound(message);
+    if (!suspect || !*suspect) return suspect;
 
     // The engine has its own answers for a message without a valid key, and for a damaged record.
     const auto trace_id = engine_.trace_id(operation_, request);
     if (!trace_id || trace_id->empty()) return false;
     const auto record = engine_.inspect(operation_, request);
-    if (!record && enforced && record.error().kind() != ErrorKind::corrupt) return record.error();
-    if (!record || identify::record_decides(*record, operation_.retention())) return false;
-    if (enforced) return true;
-
-    const std::string record_id = telemetry::key_hash(*trace_id);
-    telemetry::report_unenforced_rule(engine_, operation_, &base::Behaviours::parks_expired_messages,
-                                      {.message = "a message runs again after a rewind, because its record has expired",
-                                       .key_hash = record_id,
-                                       .detail = message.position});
-    return false;
+    if (!record && record.error().kind() != ErrorKind::corrupt) return record.error();
+    return record && !identify::record_decides(*record, operation_.retention());
 }
 
 void ExpiryGuard::finished(const Message& message) {

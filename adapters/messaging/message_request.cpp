@@ -3,7 +3,6 @@
 
 #include "admin/consumers/origins.hpp"
 #include "base/ascii.hpp"
-#include "base/defaults/behaviours.hpp"
 #include "base/digest.hpp"
 #include "identify/body/canonical.hpp"
 #include "identify/message_ids.hpp"
@@ -40,8 +39,7 @@ constexpr auto type_headers = std::to_array<std::string_view>({"type",
 constexpr auto event_id_headers =
     std::to_array<std::string_view>({"ce_id", "cloudEvents_id", "cloudEvents:id", "ce-id"});
 
-std::shared_ptr<identify::RequestForms> forms_of(const Message& message, std::string_view exact_trace_id,
-                                                 bool scheme_is_pinned) {
+std::shared_ptr<identify::RequestForms> forms_of(const Message& message, std::string_view exact_trace_id) {
     std::string framed;
     base::append_framed(framed, exact_trace_id);
     base::append_framed(framed, message.parameter("type"));
@@ -56,7 +54,6 @@ std::shared_ptr<identify::RequestForms> forms_of(const Message& message, std::st
 
     const base::Digest digest = base::sha256(framed);
     auto forms = std::make_shared<identify::RequestForms>();
-    forms->scheme_is_pinned = scheme_is_pinned;
     auto& envelope = forms->envelope.emplace();
     std::copy_n(digest.begin(), envelope.size(), envelope.begin());
     return forms;
@@ -79,7 +76,7 @@ bool belongs_to_another_message(const Record& record, const Request& request) {
 }  // namespace
 
 std::array<unsigned char, 16> envelope_of(const Message& message, std::string_view exact_key) {
-    return *forms_of(message, exact_key, false)->envelope;
+    return *forms_of(message, exact_key)->envelope;
 }
 
 std::string content_type_of(const Message& message) {
@@ -103,14 +100,13 @@ void Message::find_id(std::string_view place) {
 
 std::shared_ptr<const identify::RequestForms> MessageRequests::forms_for(const Message& message,
                                                                          std::string_view exact_id) const {
-    auto forms = forms_of(message, exact_id, scheme_is_pinned_);
+    auto forms = forms_of(message, exact_id);
     forms->origin = admin::origin_of(operation_, origin_, message.redelivered);
     return forms;
 }
 
 bool MessageRequests::uses_id(const Message& message, const Request& without_id) const {
     if (message.id_kind == IdKind::own) return !message.id.empty();
-    if (message.id_kind == IdKind::position && !base::behaviours_of(operation_).uses_position_as_id) return false;
     // Release 0.2.0 did not know this id. A rule such as `#parameters['id'] ?: #body.order` must keep the key it made.
     const auto earlier = engine_.trace_id(operation_, without_id);
     return earlier ? earlier->empty() : earlier.error().kind() == ErrorKind::rejected_input;

@@ -41,7 +41,6 @@ private:
     Engine engine_;
     Operation operation_;
     std::string group_, origin_;
-    bool scheme_is_pinned_ = identify::pins_scheme_before_4(engine_.setting("request-hash-scheme"));
 };
 
 }  // namespace nebis::messaging

@@ -3,17 +3,11 @@
 
 #include "admin/consumers/unfinished.hpp"
 #include "attempt_limits.hpp"
-#include "base/defaults/behaviours.hpp"
 
 #include <algorithm>
 #include <array>
 
 namespace nebis::messaging {
-
-std::uint32_t crash_limit(const Operation& operation, const RetryRules& retry) {
-    return base::behaviours_of(operation).parks_after_few_crashes ? max_crashed_attempts
-                                                                  : retry.max_attempts + crash_allowance;
-}
 
 bool has_no_end(const Record& record) {
     return admin::was_released_after_crash(record) || (!is_final(record.status) && !admin::step_mark_of(record));

@@ -15,9 +15,6 @@ inline constexpr const char* crashing_text =
     "the message was begun too often without an end, so it may be crashing its consumers";
 inline constexpr const char* mismatch_text = "the key was used for a message with another body, type or address";
 
-/// The number of attempts without an end after which a message is parked as "poison".
-std::uint32_t crash_limit(const Operation& operation, const RetryRules& retry);
-
 /// True if the record's last attempt is still running, or has crashed.
 bool has_no_end(const Record& record);
 

@@ -4,7 +4,6 @@
 #include "admin/consumers/unfinished.hpp"
 #include "attempt_limits.hpp"
 #include "base/ascii.hpp"
-#include "base/defaults/behaviours.hpp"
 #include "base/exception_info.hpp"
 #include "base/number.hpp"
 #include "base/utf8.hpp"
@@ -168,9 +167,7 @@ private:
     /// For a batch of one message. The claim overwrites the status, so the record is read before it.
     bool last_attempt_had_no_end() const {
         const Try& only = tries_.front();
-        if (!only.message->redelivered || only.failures + only.excused_failures > 0 ||
-            !base::behaviours_of(state_.operation).parks_after_few_crashes)
-            return false;
+        if (!only.message->redelivered || only.failures + only.excused_failures > 0) return false;
         const auto record = state_.engine.inspect(state_.operation, items_.front().request);
         return record && *record && has_no_end(**record);
     }
@@ -374,8 +371,7 @@ Decision run_checked(const Processor::State& state, const Try& only, const Batch
     if (state.handler.runner() && message.redelivered && !is_resent(message)) {
         counter.emplace(state.engine, state.operation, state.requests.of(message).request);
         // The first delivery is not counted.
-        if (counter->crashes() + 1 >= crash_limit(state.operation, state.retry))
-            return park_for("poison", crashing_text);
+        if (counter->crashes() + 1 >= max_crashed_attempts) return park_for("poison", crashing_text);
     }
     return std::move(Batch(state, {&only, 1}, options).run().front());
 }

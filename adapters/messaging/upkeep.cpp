@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "upkeep.hpp"
 
-#include "base/defaults/behaviours.hpp"
 #include "parked/review.hpp"
 #include "telemetry/telemetry.hpp"
 
@@ -101,15 +100,13 @@ Result<bool> Upkeep::needs_review(std::uint64_t number) {
     const auto requested = index_.has_requests();
     if (!requested) return requested.error();
     if (*requested) return true;
-    const bool resumes = base::behaviours_of(consumer_.processor.operation()).resumes_settled_messages;
-    // Only a review moves the entries that release 0.4.0 has put into the first origin's list.
     const bool starts_minute = number % static_cast<std::uint64_t>(std::chrono::minutes(1) / interval_) == 0;
-    if (starts_minute && (resumes || index_.has_own_names())) {
+    if (starts_minute) {
         const auto reviewed = index_.was_reviewed();
         if (!reviewed) return reviewed.error();
         if (!*reviewed) return true;
     }
-    if (!resumes || number % rounds_per_settled_check != 0) return false;
+    if (number % rounds_per_settled_check != 0) return false;
     return index_.has_settled(settled_cursor_);
 }
 

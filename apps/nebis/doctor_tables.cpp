@@ -75,14 +75,6 @@ void print(const Checkup& one) {
 ExitCode check_tables(const CheckFlags& flags, boost::json::object* json) {
     const auto loaded = flags.load_with_store();
     if (!loaded) return report(loaded.error());
-    // A data file alone does not show the settings of the program that uses it.
-    const bool has_settings = flags.data.empty() || !flags.config.empty();
-    if (const std::string warning = defaults_warning_of(*loaded); has_settings && !warning.empty()) {
-        if (json)
-            (*json)["defaults_warning"] = warning;
-        else
-            print_note("warning: " + warning);
-    }
     const auto all = check_up(flags.config_source(), program_drivers(), flags.open_options(),
                               flags.selected_data_source(), flags.table, deadline_in(flags.timeout_seconds));
     if (!all) return report(all.error());

@@ -222,7 +222,7 @@ void add_gateway(CLI::App& app, ExitCode& code) {
     command->add_option("--listen", flags->listen, "The address for clients (default: 127.0.0.1:8080)");
     auto* upstream = command->add_option("--upstream", flags->upstreams, "The service's URL; repeat it for several");
     command->add_option("--data", flags->data, "The SQLite file, created if missing (default: nebis.db)");
-    command->add_option("--defaults", flags->defaults, "The release whose defaults apply; use 0.7 (default: 0.2)");
+    command->add_option("--defaults", flags->defaults, "Has no effect; only 0.7 is accepted");
     command->add_option("--admin", flags->admin, "The address of the dashboard, /healthz, /livez and /metrics");
     command->add_option("--config", flags->config, "A configuration file, for routes, callers and other stores");
     add_set_flag(*command, *flags);
@@ -233,9 +233,9 @@ void add_gateway(CLI::App& app, ExitCode& code) {
         "an Idempotency-Key header, and replays a response only to the same credential.\n"
         "SIGHUP reloads the configuration. SIGTERM stops after the running requests.\n\n"
         "Examples:\n"
-        "  nebis gateway --defaults 0.7 --upstream http://127.0.0.1:3000 --data nebis.db\n"
+        "  nebis gateway --upstream http://127.0.0.1:3000 --data nebis.db\n"
         "  nebis gateway --config nebis.yaml --admin 127.0.0.1:9090\n"
-        "  nebis gateway --defaults 0.7 --demo\n\n"
+        "  nebis gateway --demo\n\n"
         "Exit codes: 0 stopped, 2 usage, 5 invalid configuration, 6 store or port unavailable.");
     command->callback([flags, &code] { code = run_gateway(*flags); });
 }

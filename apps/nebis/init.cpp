@@ -20,9 +20,6 @@
 namespace nebis::app {
 namespace {
 
-constexpr const char* init_defaults = "0.7";
-constexpr const char* why_defaults = "Keeps this release's behaviour when you upgrade Nebis.";
-
 struct InitFlags {
     std::string store, upstream;
     std::string header, cookie;  ///< the users' credential
@@ -68,13 +65,10 @@ std::string receipts_route(const InitFlags& flags) {
 }
 
 std::string first_yaml(const InitFlags& flags) {
-    std::string text = std::string(
-                           "# `nebis config schema` describes every setting.\n"
-                           "nebis:\n"
-                           "  idempotent:\n"
-                           "    defaults: \"") +
-                       init_defaults + "\"  # " + why_defaults + "\n";
-    text +=
+    std::string text =
+        "# `nebis config schema` describes every setting.\n"
+        "nebis:\n"
+        "  idempotent:\n"
         "    record-expire-hours: 24  # How long a repeat gets the first response.\n"
         "    datasources:\n"
         "      primary:  # The store for the records. All instances must share it.\n";
@@ -98,8 +92,7 @@ std::string first_yaml(const InitFlags& flags) {
 }
 
 std::string first_properties(const InitFlags& flags) {
-    std::string text = std::string("# ") + why_defaults + "\nnebis.idempotent.defaults=" + init_defaults + "\n";
-    text +=
+    std::string text =
         "# Which returned values are failures, such as #result.code != 200. All others are replayed.\n"
         "nebis.idempotent.failure-expression=none\n";
     text += flags.store.empty() ? "# Nebis creates its tables in the application's database.\n"
@@ -112,7 +105,6 @@ std::string first_properties(const InitFlags& flags) {
 /// A value with a placeholder is checked at the start, when its variable is set.
 Result<void> check_init_flags(const InitFlags& flags) {
     OpenOptions options;
-    options.sets = {std::string("defaults=") + init_defaults};
     const auto set = [&](const char* key, const std::string& value) {
         if (!value.empty() && value.find("${") == std::string::npos) options.sets.push_back(key + value);
     };

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The C functions for engines and operations.
 #include "base/json_writer.hpp"
-#include "config/default_changes.hpp"
 #include "config/load.hpp"
 #include "dashboard/site/settings.hpp"
 #include "dispatcher.hpp"
@@ -14,7 +13,6 @@
 #include "nebis/version.hpp"
 #include "policy.hpp"
 #include "runtime/engine/core.hpp"
-#include "telemetry/unenforced_rules.hpp"
 
 #include <algorithm>
 
@@ -243,7 +241,6 @@ nebis_status nebis_health(nebis_engine* engine, char** json) {
         object.array("unavailable", health.away, nebis::base::json_string);
         if (const auto paused = engine->open->consumers.paused_operations(); !paused.empty())
             object.array("paused", paused, nebis::base::json_string);
-        if (!health.defaults_warning.empty()) object.text("defaults_warning", health.defaults_warning);
         return give(object.array("warnings", engine->open->engine.warnings(), nebis::base::json_string).str(), json);
     });
 }
@@ -335,18 +332,6 @@ nebis_status nebis_reply(nebis_engine* engine, const char* transaction_id, nebis
     if (!engine || !transaction_id) return misuse("nebis_reply: an argument is null");
     return guarded([&] {
         engine->coordinator->reply(transaction_id, ending);
-        return NEBIS_OK;
-    });
-}
-
-nebis_status nebis_report_unenforced_rule(nebis_operation* operation, const char* rule, nebis_bytes detail) {
-    if (!operation || !rule) return misuse("nebis_report_unenforced_rule: an argument is null");
-    const auto found = nebis::config::find_defaults_rule(rule);
-    if (!found) return misuse("nebis_report_unenforced_rule: `rule` must be a name from docs/operate/upgrade.md");
-    return guarded([&] {
-        nebis::telemetry::Event event{.detail = view(detail)};
-        if (!event.detail.empty()) event.message = "later defaults would have stopped this case";
-        nebis::telemetry::report_unenforced_rule(operation->open->engine, operation->operation, found->flag, event);
         return NEBIS_OK;
     });
 }

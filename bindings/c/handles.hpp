@@ -60,7 +60,6 @@ struct OpenEngine {
     Configuration configuration;
     Engine engine;
     std::shared_ptr<const http::Presentation> presentation;
-    bool scheme_is_pinned = identify::pins_scheme_before_4(engine.setting("request-hash-scheme"));
     ConsumerList consumers;
     Hosts hosts;
     std::shared_ptr<Logins> logins;

@@ -31,24 +31,9 @@ constexpr int default_refusal_status = 422;
 /// A larger `size` was not initialized.
 constexpr std::size_t max_struct_bytes = 4096;
 
-/// The sizeof of a struct whose last member ends at this offset.
+/// Every struct that a program passes in has had its present size since API version 7.
 template <class Struct>
-constexpr std::size_t padded_size(std::size_t end) {
-    return (end + alignof(Struct) - 1) / alignof(Struct) * alignof(Struct);
-}
-
-// The sizes in API version 1.
-constexpr auto first_options_size = padded_size<nebis_options>(offsetof(nebis_options, flags) + sizeof(std::uint32_t));
-constexpr auto first_request_size = padded_size<nebis_request>(offsetof(nebis_request, arguments) + sizeof(int));
-constexpr std::size_t first_result_size = offsetof(nebis_result, exception_types) + sizeof(void*);
-
-// A program need not have zeroed the padding at the end of a struct, so no later member may begin in it.
-static_assert(offsetof(nebis_request, parameters) >= first_request_size);
-static_assert(offsetof(nebis_result, flags) >= first_result_size);
-
-template <class Struct>
-nebis_status copy_sized(const char* function, const char* name, std::size_t first_size, const Struct* given,
-                        Struct& known) {
+nebis_status copy_sized(const char* function, const char* name, const Struct* given, Struct& known) {
     const auto refuse = [&](const char* before, const char* after) {
         return misuse(std::string(function) + ": " + before + name + after);
     };
@@ -57,20 +42,18 @@ nebis_status copy_sized(const char* function, const char* name, std::size_t firs
     const auto* const bytes = reinterpret_cast<const unsigned char*>(given);
     std::size_t size = 0;
     std::memcpy(&size, bytes, sizeof size);
-    if (size < first_size || size > max_struct_bytes) return refuse("set ", ".size to its sizeof");
-    const std::size_t shared = std::min(size, sizeof known);
-    if (std::any_of(bytes + shared, bytes + size, [](unsigned char byte) { return byte != 0; }))
+    if (size < sizeof known || size > max_struct_bytes)
+        return refuse("set ", ".size to its sizeof, and compile with the header of API version 7 or later");
+    if (std::any_of(bytes + sizeof known, bytes + size, [](unsigned char byte) { return byte != 0; }))
         return refuse("`", "` sets a member that this library does not know; install a later libnebis.so");
-    known = {};
-    std::memcpy(&known, bytes, shared);
+    std::memcpy(&known, bytes, sizeof known);
     return NEBIS_OK;
 }
 
 nebis_status check_message(const char* function, const nebis_message* given) {
     constexpr std::uint64_t flags = NEBIS_ID_IS_KEY | NEBIS_ANY_ADDRESS | NEBIS_REDELIVERED | NEBIS_NEAR_DELIVERY_LIMIT;
     nebis_message known{};
-    constexpr std::size_t first_size = offsetof(nebis_message, origin);
-    if (const nebis_status status = copy_sized(function, "request.message", first_size, given, known)) return status;
+    if (const nebis_status status = copy_sized(function, "request.message", given, known)) return status;
     if ((known.flags & ~flags) != 0 || known.broker > NEBIS_ROCKETMQ)
         return misuse(std::string(function) + ": request.message has an unknown flag or broker; zero the struct first");
     return NEBIS_OK;
@@ -80,7 +63,7 @@ nebis_status check_sender(const char* function, const nebis_sender* given) {
     constexpr std::uint64_t flags =
         NEBIS_NO_RESPONSE | NEBIS_SPRING_RECORDS | NEBIS_SPRING_ACCOUNT_KEYS | NEBIS_EMPTY_SESSION | NEBIS_SERVICE_CALL;
     nebis_sender known{};
-    if (const nebis_status status = copy_sized(function, "request.sender", sizeof known, given, known)) return status;
+    if (const nebis_status status = copy_sized(function, "request.sender", given, known)) return status;
     if ((known.flags & ~flags) != 0 || (known.headers == nullptr && known.header_count > 0))
         return misuse(std::string(function) +
                       ": request.sender has an unknown flag or no headers; zero the struct first");
@@ -128,7 +111,6 @@ Response response_of(const nebis_response& from) {
     return {from.status, headers_of(from.headers, from.header_count), std::string(view(from.body))};
 }
 
-/// Reads only members of API version 1.
 Request content_of(const nebis_request& from) {
     Request request;
     request.method = view(from.method);
@@ -143,12 +125,16 @@ Request content_of(const nebis_request& from) {
 
 std::shared_ptr<const identify::RequestForms> forms_of(const nebis_request& from, const std::vector<Header>& headers) {
     const bool key_changed = !view(from.key).empty() && !view(from.previous_key).empty();
-    if (from.received == nullptr && from.flags == 0 && from.field_count == 0 && !key_changed) return nullptr;
+    const bool has_flags = (from.flags & ~std::uint64_t{NEBIS_SPRING_KEYS}) != 0;
+    if (from.received == nullptr && !has_flags && from.field_count == 0 && !key_changed) return nullptr;
     auto forms = std::make_shared<identify::RequestForms>();
     if (from.received != nullptr) forms->received.emplace(content_of(*from.received)).headers = headers;
     if ((from.flags & NEBIS_CALLER_CHANGED) != 0)
         forms->previous_caller = {std::string(view(from.previous_principal)), std::string(view(from.previous_tenant))};
     if (key_changed) forms->previous_key = Header{std::string(own_key_header), std::string(view(from.previous_key))};
+    const bool names_earlier_key =
+        key_changed || forms->received || forms->previous_caller || (from.flags & NEBIS_HEADERS_ARE_NEW) != 0;
+    forms->are_of_program = names_earlier_key && (from.flags & NEBIS_SPRING_KEYS) == 0;
     forms->arguments_vary = (from.flags & NEBIS_ARGUMENTS_VARY) != 0;
     forms->received_is_new = from.received != nullptr && (from.flags & NEBIS_RECEIVED_IS_NEW) != 0;
     forms->marks_writes = (from.flags & NEBIS_MARKS_WRITES) != 0;
@@ -165,13 +151,12 @@ struct Foreign final : Base, runtime::ForeignException {
 }  // namespace
 
 nebis_status read_input(const char* function, const nebis_host_section* given, nebis_host_section& known) {
-    if (const nebis_status status = copy_sized(function, "host", sizeof known, given, known)) return status;
+    if (const nebis_status status = copy_sized(function, "host", given, known)) return status;
     if (!known.section || (known.sql == nullptr) == (known.redis == nullptr))
         return misuse(std::string(function) + ": a host needs `section`, and either `sql` or `redis`");
     if (known.sql) {
         nebis_host_sql sql{};
-        constexpr std::size_t first_size = offsetof(nebis_host_sql, resume);
-        if (const nebis_status status = copy_sized(function, "host.sql", first_size, known.sql, sql)) return status;
+        if (const nebis_status status = copy_sized(function, "host.sql", known.sql, sql)) return status;
         if (!sql.borrow || !sql.run || !sql.give_back)
             return misuse(std::string(function) + ": host.sql needs `borrow`, `run` and `give_back`");
     }
@@ -179,16 +164,16 @@ nebis_status read_input(const char* function, const nebis_host_section* given, n
 }
 
 nebis_status read_input(const char* function, const nebis_options* given, nebis_options& known) {
-    return copy_sized(function, "options", first_options_size, given, known);
+    return copy_sized(function, "options", given, known);
 }
 
 nebis_status read_input(const char* function, const nebis_request* given, nebis_request& known) {
-    if (const nebis_status status = copy_sized(function, "request", first_request_size, given, known)) return status;
+    if (const nebis_status status = copy_sized(function, "request", given, known)) return status;
     if (known.parameter_count > (known.parameters != nullptr ? max_route_parameters : 0))
         return misuse(std::string(function) +
                       ": request.parameters must point to parameter_count elements, 256 at most");
     constexpr std::uint64_t flags = NEBIS_CALLER_CHANGED | NEBIS_ARGUMENTS_VARY | NEBIS_HEADERS_ARE_NEW |
-                                    NEBIS_MARKS_WRITES | NEBIS_RECEIVED_IS_NEW;
+                                    NEBIS_MARKS_WRITES | NEBIS_RECEIVED_IS_NEW | NEBIS_SPRING_KEYS;
     if ((known.flags & ~flags) != 0)
         return misuse(std::string(function) + ": request.flags has an unknown flag; zero the struct first");
     if (known.field_count > (known.fields != nullptr ? payload::max_fields : 0))
@@ -205,22 +190,22 @@ nebis_status read_input(const char* function, const nebis_request* given, nebis_
         return misuse(std::string(function) + ": request.parent must be a call whose handler is running");
     if (known.received == nullptr) return NEBIS_OK;
     nebis_request received{};
-    return copy_sized(function, "request.received", first_request_size, known.received, received);
+    return copy_sized(function, "request.received", known.received, received);
 }
 
 nebis_status read_input(const char* function, const nebis_dead_letters* given, nebis_dead_letters& known) {
-    if (const nebis_status status = copy_sized(function, "dead_letters", sizeof known, given, known)) return status;
+    if (const nebis_status status = copy_sized(function, "dead_letters", given, known)) return status;
     if (!known.is_running || !known.review || !known.resend)
         return misuse(std::string(function) + ": set all functions of dead_letters");
     return NEBIS_OK;
 }
 
 nebis_status read_input(const char* function, const nebis_claim_result* given, nebis_claim_result& known) {
-    return copy_sized(function, "result", sizeof known, given, known);
+    return copy_sized(function, "result", given, known);
 }
 
 nebis_status read_input(const char* function, const nebis_result* given, nebis_result& known) {
-    if (const nebis_status status = copy_sized(function, "result", first_result_size, given, known)) return status;
+    if (const nebis_status status = copy_sized(function, "result", given, known)) return status;
     if ((known.flags &
          ~std::uint64_t{NEBIS_HTTP_RULES | NEBIS_IGNORE_RETRYABLE_LIST | NEBIS_IGNORE_CLASSIFIER_RETRY}) != 0)
         return misuse(std::string(function) + ": result.flags has an unknown flag; zero the struct first");

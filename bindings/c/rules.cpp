@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The C functions for rules that bindings would otherwise repeat. They need no engine.
-#include "base/defaults/repeat_rules.hpp"
-#include "config/default_changes.hpp"
+#include "base/repeat_rules.hpp"
 #include "errors.hpp"
 #include "grpc_codes.hpp"
 #include "headers.hpp"
@@ -26,16 +25,6 @@ struct OwnedProblem : nebis_response {
 
 }  // namespace
 }  // namespace nebis::c
-
-nebis_defaults nebis_parse_defaults(nebis_bytes text) {
-    nebis_defaults found = NEBIS_DEFAULTS_INVALID;
-    nebis::c::guarded([&] {
-        if (const auto version = nebis::config::parse_defaults(nebis::c::view(text)))
-            found = static_cast<nebis_defaults>(NEBIS_DEFAULTS_0_2 + static_cast<int>(*version));
-        return NEBIS_OK;
-    });
-    return found;
-}
 
 nebis_status nebis_http_problem(const char* type, nebis_bytes detail, int64_t retry_after_millis,
                                 const nebis_response** response) {

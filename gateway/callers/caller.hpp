@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "base/defaults/behaviours.hpp"
 #include "nebis/answer.hpp"
 #include "nebis/policy.hpp"
 #include "nebis/request.hpp"
@@ -23,7 +22,6 @@ struct CallerSettings {
     std::string key_file, audience_claim, subject_claim, tenant_claim;
     std::vector<std::string> issuers, audiences, jwks_urls, algorithms, copy_headers;
     bool allow_http = false;
-    base::Behaviours behaviours = {};
     std::string url, ca_file, proxy;
     std::chrono::milliseconds timeout{3000};
     std::string credential_secret;  ///< `gateway.credential-secret`

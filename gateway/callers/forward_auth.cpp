@@ -34,8 +34,7 @@ public:
           tenant_claim_(settings.tenant_claim),
           timeout_(settings.timeout),
           headers_(settings),
-          copied_(settings.copy_headers),
-          speaks_to_client_(settings.behaviours.relays_auth_responses) {}
+          copied_(settings.copy_headers) {}
 
     std::optional<Result<Identity>> identify(const Request&, const Origin&) const override { return std::nullopt; }
 
@@ -53,16 +52,15 @@ public:
             return !is_field_name(header.name) || !is_field_value(header.value);
         });
         if (!check.identity) {
-            if (speaks_to_client_ && check.identity.error().code() != "unavailable" && response->status / 100 != 2)
+            if (check.identity.error().code() != "unavailable" && response->status / 100 != 2)
                 check.refusal = *std::move(response);
             return check;
         }
         for (const std::string& name : copied_)
             for (const auto value : header_values(response->headers, name))
                 check.identity->headers.push_back({name, std::string(value)});
-        if (speaks_to_client_)
-            for (const auto value : header_values(response->headers, "Set-Cookie"))
-                check.cookies.push_back({"Set-Cookie", std::string(value)});
+        for (const auto value : header_values(response->headers, "Set-Cookie"))
+            check.cookies.push_back({"Set-Cookie", std::string(value)});
         return check;
     }
 
@@ -152,7 +150,6 @@ private:
     std::chrono::milliseconds timeout_;
     IdentityHeaders headers_;
     std::vector<std::string> copied_;
-    bool speaks_to_client_;  ///< its refusals and cookies are passed on
 };
 
 }  // namespace

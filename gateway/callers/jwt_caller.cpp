@@ -35,7 +35,6 @@ public:
           algorithms_(std::move(algorithms)),
           sources_(std::move(sources)),
           clocks_(std::move(clocks)),
-          requires_proof_(settings.behaviours.requires_dpop_proof),
           needs_scheme_(settings.key_file.empty()) {}
 
     std::optional<Result<Identity>> identify(const Request& request, const Origin&) const override {
@@ -108,7 +107,7 @@ private:
         if (token.with_proof) {
             if (auto proven = check_dpop_proof(request, token.text, claims.key_thumbprint, clocks_.wall()); !proven)
                 return proven.error();
-        } else if (requires_proof_ && !claims.key_thumbprint.empty()) {
+        } else if (!claims.key_thumbprint.empty()) {
             return unauthenticated("the token is bound to a key, so it needs the scheme DPoP and a proof");
         }
         return claims.identity_at(clocks_.wall());
@@ -158,7 +157,6 @@ private:
     Algorithms algorithms_;
     KeySources sources_;
     Clocks clocks_;
-    bool requires_proof_;
     bool needs_scheme_;  ///< the clients of an application's own login may send the token alone
 };
 

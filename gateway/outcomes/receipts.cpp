@@ -50,7 +50,6 @@ Receipts::Receipts(const Route& route, const std::vector<std::string>& paths, st
       upstream_(route.upstream),
       presentation_(route.presentation),
       replays_cookies_(route.replays_cookies),
-      keeps_key_after_write_(route.behaviours.keeps_key_after_write),
       possible_bases_(bases_of(paths)) {}
 
 Result<void> Receipts::ask(const Instance* instance, std::string_view action, std::string_view id, Time deadline,
@@ -106,9 +105,9 @@ void Receipts::ask_for_table() noexcept {
         const auto asked = ask(nullptr, "table", {}, Clock::now() + receipt_timeout, accept);
         keeps_table = !asked && receipt::finding_of(asked.error()) == receipt::Finding::unanswered;
         if (!asked) report(asked.error());
-        if (table && keeps_key_after_write_ && !table->reports_writes)
+        if (table && !table->reports_writes)
             on_failure(Error(ErrorKind::misconfigured, "the middleware does not say whether a handler has written",
-                             "so a 401 or 429 is replayed", "upgrade it, or set `defaults: \"0.6\"` on the route"));
+                             "so a 401 or 429 is replayed", "upgrade it"));
     } catch (const std::exception&) {  // no descriptor or memory is left; a later request asks again
     }
     const Time now = Clock::now();
@@ -170,7 +169,7 @@ Certainty Receipts::certainty_of(Response& response) const {
 
 void Receipts::apply_write_rule(Response& response, bool has_committed) const {
     const bool may_have_written = !receipt::take_denial_of_writes(response) && has_committed;
-    if (!may_have_written || !keeps_key_after_write_ || http::stated_outcome(response.headers)) return;
+    if (!may_have_written || http::stated_outcome(response.headers)) return;
     if (certainty_of(response) == Certainty::not_executed || !redirect_digest(response).empty())
         response.headers.push_back({std::string(http::outcome_header), "final"});
 }

@@ -64,7 +64,7 @@ private:
     const std::string secret_, host_;
     const std::shared_ptr<const Upstream> upstream_;
     const std::shared_ptr<const http::Presentation> presentation_;
-    const bool replays_cookies_, keeps_key_after_write_;
+    const bool replays_cookies_;
     const std::vector<std::string> possible_bases_;
     mutable std::atomic<std::size_t> base_ = 0;  ///< the index of the one at which the middleware last responded
     std::array<std::atomic<std::uint64_t>, receipt::finding_words.size()> counts_{};

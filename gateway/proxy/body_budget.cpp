@@ -39,8 +39,7 @@ bool count_body(Client& client) {
     if (all_bytes > client.setup->max_buffered_bytes) return false;
     if (memory == client.counted_memory) return true;
     const std::size_t limit =
-        std::min(shared.max_body_memory.load(std::memory_order_relaxed),
-                 client.setup->behaviours.limits_body_memory ? client.setup->max_buffered_bytes : SIZE_MAX);
+        std::min(shared.max_body_memory.load(std::memory_order_relaxed), client.setup->max_buffered_bytes);
     // What does not fit is never added, so that it cannot make a smaller request fail.
     const std::size_t added = memory - client.counted_memory;
     std::size_t used = shared.body_memory.load(std::memory_order_relaxed);

@@ -66,8 +66,7 @@ void append_forwarding_fields(std::string& out, const Client& client) {
         append_field(out, "X-Forwarded-Proto", client.socket.secure() ? "https" : "http");
     if ((!client.trusted || !request.find("X-Forwarded-Host")) && !request.host.empty())
         append_field(out, "X-Forwarded-Host", request.host);
-    if (client.setup->behaviours.updates_hop_headers)
-        out += request.version == 11 ? "Via: 1.1 nebis\r\n" : "Via: 1.0 nebis\r\n";
+    out += request.version == 11 ? "Via: 1.1 nebis\r\n" : "Via: 1.0 nebis\r\n";
 }
 
 }  // namespace
@@ -107,8 +106,7 @@ std::string_view forwarded_client(const Client& client) {
 
 std::optional<unsigned> max_forwards(const Client& client) noexcept {
     const Head& request = client.request;
-    if (!client.setup->behaviours.updates_hop_headers || (request.method != "OPTIONS" && request.method != "TRACE"))
-        return std::nullopt;
+    if (request.method != "OPTIONS" && request.method != "TRACE") return std::nullopt;
     return base::parse_number<unsigned>(request.value("Max-Forwards"));
 }
 

@@ -115,8 +115,7 @@ void Relay::start_request() {
 /// RFC 9110, 9.2.2. A protected route or a key says that this GET has effects.
 bool Relay::may_resend() const noexcept {
     const Head& request = client_.request;
-    return client_.setup->behaviours.resends_unprotected_reads && !resent_ &&
-           (request.method == "GET" || request.method == "HEAD") && request.framing == Framing::none &&
+    return !resent_ && (request.method == "GET" || request.method == "HEAD") && request.framing == Framing::none &&
            !(client_.route && client_.route->protects) && !request.find("Idempotency-Key") && interim_responses_ == 0 &&
            link_.socket->input().empty();
 }
@@ -220,8 +219,7 @@ std::optional<Relay::End> Relay::start_download() {
     is_event_stream_ =
         base::equal_ignoring_case(response_.value("Content-Type").substr(0, event_stream.size()), event_stream);
     is_stream_ = is_event_stream_ || (response_.framing != Framing::length &&
-                                      ((!recording_ && client_.setup->behaviours.manages_unprotected_streams) ||
-                                       is_stream_type(response_.value("Content-Type"))));
+                                      (!recording_ || is_stream_type(response_.value("Content-Type"))));
     // Only a chunked response can carry the trailers that the service announces.
     if (!recording_ || is_event_stream_ || response_.find("Trailer")) start_streaming();
     if (!streaming_ && response_.framing != Framing::length) stream_at_ = Clock::now() + stream_after;
@@ -237,8 +235,7 @@ std::optional<Relay::End> Relay::download() {
     const auto used = download_.read(service.input(), piece_);
     if (const auto* fault = std::get_if<Fault>(&used)) return fail(End::broken, invalid_response, fault->detail);
     service.consume(std::get<std::size_t>(used));
-    if (service.ended() && response_.framing == Framing::until_close && recording_ &&
-        client_.setup->behaviours.requires_close_notify && service.may_be_truncated())
+    if (service.ended() && response_.framing == Framing::until_close && recording_ && service.may_be_truncated())
         return fail(End::broken, "the upstream closed TLS without close_notify, so its response may be incomplete",
                     "let it send Content-Length");
     if (service.ended() && !service.broken()) download_.end_of_stream();
@@ -309,7 +306,7 @@ Time Relay::deadline() const noexcept {
 
 /// When an unprotected exchange ends because its client has left or the gateway stops.
 Time Relay::give_up_at() const noexcept {
-    if (recording_ || !client_.setup->behaviours.manages_unprotected_streams) return Time::max();
+    if (recording_) return Time::max();
     if (client_.worker.draining && is_event_stream_ && client_.request.method == "GET")
         return client_.worker.draining_since + subscription_grace;
     const Socket& socket = client_.socket;
@@ -432,8 +429,7 @@ Task<bool> Relay::tunnel() {
         const Setup& setup = *client_.setup;
         Time deadline =
             last_progress_ + (service.ended() || client.ended() ? setup.client_timeout : setup.stream_timeout);
-        if (client_.worker.draining && setup.behaviours.manages_unprotected_streams)
-            deadline = std::min(deadline, client_.worker.draining_since + subscription_grace);
+        if (client_.worker.draining) deadline = std::min(deadline, client_.worker.draining_since + subscription_grace);
         if (now >= deadline) break;
         co_await client_.waiter.until(deadline);
     }

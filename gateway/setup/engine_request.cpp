@@ -68,7 +68,7 @@ BindingGaps apply_identity(Request& request, const Identity& identity, const Rou
     request.tenant = route.hosts.empty() ? identity.tenant : host_name(host) + "/" + identity.tenant;
     auto binding = caller.binding.of(request);
     auto forms = std::make_shared<identify::RequestForms>();
-    forms->proxied = identify::RequestForms::Proxied{binding.digest, route.writes_scheme_4};
+    forms->proxied = identify::RequestForms::Proxied{binding.digest};
     if (const Header* key = http::find_header(request.headers, route.key_header); key && key->value.starts_with('"'))
         forms->proxied->forwarded.push_back({identify::forwarded_key, key->value});
     if (route.webhook)

@@ -73,7 +73,7 @@ std::vector<DriverKey> listener_keys() {
             "`max-request-bytes`.",
             0, std::int64_t{1} << 50),
         key(Kind::bytes, "max-buffered-bytes", "536870912",
-            "The limit for the bodies of all protected requests in progress. With `defaults: \"0.3\"`, each counts "
+            "The limit for the bodies of all protected requests in progress. Each counts "
             "four times its size, which covers its copies and its hashing. Above it: 503.",
             1024, std::int64_t{1} << 40),
         millis_key("header-timeout-millis", "30000",
@@ -84,13 +84,12 @@ std::vector<DriverKey> listener_keys() {
         millis_key("idle-timeout-millis", "75000", "How long a client's connection stays open between requests."),
         millis_key("stream-timeout-millis", "3600000", "The longest silence in a stream or an upgraded connection.", 1,
                    168 * hour_millis),
-        list_key("requires", "",
+        list_key("requires", "upstream",
                  "What must be available for `/healthz` to return 200: `store`, `upstream` or both. Without `store`, "
-                 "the gateway also starts while the store is down. If not set: `store`, or `upstream` with `defaults: "
-                 "\"0.3\"`."),
-        key(Kind::flag, "watch-files", "",
-            "Reloads when the configuration file, or a file that it names under `gateway` or `dashboard`, has changed. "
-            "If not set: only with `defaults: \"0.3\"`."),
+                 "the gateway also starts while the store is down."),
+        key(Kind::flag, "watch-files", "true",
+            "Reloads when the configuration file, or a file that it names under `gateway` or `dashboard`, has "
+            "changed."),
         millis_key("drain-notice-millis", "0",
                    "After SIGTERM, how long to keep accepting connections while `/healthz` returns 503.", 0),
         millis_key("drain-timeout-millis", "30000",
@@ -120,10 +119,8 @@ std::vector<DriverKey> upstream_keys() {
         millis_key("upstreams.<name>.timeout-millis", "60000",
                    "How long the service may stay silent before or within a response. Then: 504, and a protected "
                    "request becomes UNKNOWN after `late-response-millis`."),
-        millis_key("upstreams.<name>.late-response-millis", "",
-                   "After a 504, how much longer to wait for a protected request's response in order to record it. If "
-                   "not set: 0, or 60000 with `defaults: \"0.3\"`.",
-                   0),
+        millis_key("upstreams.<name>.late-response-millis", "60000",
+                   "After a 504, how much longer to wait for a protected request's response in order to record it.", 0),
         text_key("upstreams.<name>.health-path", "",
                  "A path to GET from each instance. An instance gets no new request while it refuses the connection or "
                  "answers with 400 or above."),
@@ -216,12 +213,12 @@ std::vector<DriverKey> route_keys() {
                  "keys do not cover."),
         list_key("routes.<name>.release-statuses", "",
                  "Statuses that mean \"nothing happened\", so that the key may run again. Added to 401, 407, 408, 425, "
-                 "429, and 503 with `Retry-After`; with `defaults: \"0.3\"` also to any 4xx with `Retry-After`."),
+                 "429, and 503 or any 4xx with `Retry-After`."),
         list_key("routes.<name>.unknown-statuses", "",
                  "Statuses that leave the outcome unknown. Added to 502, 504, and 503 without `Retry-After`."),
         choice_key("routes.<name>.accept-encoding", "", {"identity", "gzip", "keep"},
                    "The `Accept-Encoding` that the service gets: `identity`, `gzip` if the client accepts it, or the "
-                   "client's own. If not set: `gzip` with `defaults: \"0.3\"`, and otherwise `identity`. A signed "
+                   "client's own. If not set: `gzip`, or `identity` for a webhook. A signed "
                    "header is always kept."),
         key(Kind::flag, "routes.<name>.replay-cookies", "false",
             "Stores and replays `Set-Cookie`, as a login needs. Set `seal.keys` too."),

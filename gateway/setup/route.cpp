@@ -88,24 +88,24 @@ std::function<Certainty(const http::Reply&)> read_statuses(const Section& sectio
         }
     }
     // For dtm, 409 is a final failure whatever its headers are.
-    const auto by_status = route.behaviours.releases_key_on_retry_after && !route.dtm ? http::certainty_with_retry_after
-                                                                                      : http::certainty_of;
-    return [listed, dtm = route.dtm, stripe = route.stripe, webhook = route.webhook,
-            holds = route.behaviours.holds_failed_deliveries, by_status](const http::Reply& reply) {
-        if (const auto stated = http::stated_outcome(reply.headers)) return *stated;
-        if (reply.status >= 400 && http::find_header(reply.headers, http::unfinished_header) != nullptr)
-            return Certainty::not_executed;
-        auto found = listed.find(reply.status);
-        if (found == listed.end()) found = listed.find(reply.status / 100);
-        if (found != listed.end()) return found->second;
-        if (holds && (webhook || dtm) && may_follow_effect(reply)) return Certainty::unknown;
-        if (webhook) return webhook_certainty(*webhook, reply);
-        if (stripe && asks_stripe_client_to_retry(reply)) return by_status({reply.status, {}, {{"Retry-After", "1"}}});
-        const Certainty certainty = by_status(reply);
-        if (!dtm || certainty != Certainty::done || reply.status == 200 || reply.status == 409) return certainty;
-        // dtm repeats a call until it gets 200 or 409, so it must not get a replay of another status.
-        return reply.status >= 300 && reply.status < 500 ? Certainty::not_executed : Certainty::unknown;
-    };
+    const auto by_status = route.dtm ? http::certainty_of : http::certainty_with_retry_after;
+    return
+        [listed, dtm = route.dtm, stripe = route.stripe, webhook = route.webhook, by_status](const http::Reply& reply) {
+            if (const auto stated = http::stated_outcome(reply.headers)) return *stated;
+            if (reply.status >= 400 && http::find_header(reply.headers, http::unfinished_header) != nullptr)
+                return Certainty::not_executed;
+            auto found = listed.find(reply.status);
+            if (found == listed.end()) found = listed.find(reply.status / 100);
+            if (found != listed.end()) return found->second;
+            if ((webhook || dtm) && may_follow_effect(reply)) return Certainty::unknown;
+            if (webhook) return webhook_certainty(*webhook, reply);
+            if (stripe && asks_stripe_client_to_retry(reply))
+                return by_status({reply.status, {}, {{"Retry-After", "1"}}});
+            const Certainty certainty = by_status(reply);
+            if (!dtm || certainty != Certainty::done || reply.status == 200 || reply.status == 409) return certainty;
+            // dtm repeats a call until it gets 200 or 409, so it must not get a replay of another status.
+            return reply.status >= 300 && reply.status < 500 ? Certainty::not_executed : Certainty::unknown;
+        };
 }
 
 std::shared_ptr<const http::Presentation> route_presentation(const Section& section, const Route& route) {
@@ -113,7 +113,6 @@ std::shared_ptr<const http::Presentation> route_presentation(const Section& sect
     http::Presentation presentation = read_presentation(configuration);
     if (presentation.documentation_url.empty()) presentation.documentation_url = draft_url;
     presentation.certainty = read_statuses(section, route);
-    presentation.replays_all_headers = route.behaviours.replays_all_headers;
     if (route.webhook) presentation.in_progress_status = 503;  // some senders take every 2xx and 4xx for final
     if (configuration.text("http.cors.allowed-origins").empty())
         for (const char* name :
@@ -136,7 +135,7 @@ void read_replay_settings(const Section& section, Route& route) {
     const std::string encoding = section.text("accept-encoding");
     if (encoding == "keep")
         route.accept_encoding = AcceptEncoding::keep;
-    else if (encoding == "gzip" || (encoding.empty() && route.behaviours.requests_gzip && !route.webhook))
+    else if (encoding == "gzip" || (encoding.empty() && !route.webhook))
         route.accept_encoding = AcceptEncoding::gzip;
 }
 
@@ -247,9 +246,7 @@ void read_protection(const Section& gateway, const Section& section, Route& rout
     route.enabled = keys.text("enforcement") != "off";
     route.observes = keys.text("enforcement") == "observe";
     route.enforce_percent = section.number("enforce-percent");
-    route.behaviours = base::behaviours_of(section.configuration().defaults(policy).value());
     choose_bindings(gateway, route);
-    route.writes_scheme_4 = !identify::pins_scheme_before_4(gateway.configuration().text("request-hash-scheme"));
     read_replay_settings(section, route);
     route.presentation = route_presentation(section, route);
     if (section.has_section("receipts")) read_receipts(section, keys, route);

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "base/defaults/behaviours.hpp"
 #include "callers/caller.hpp"
 #include "callers/webhook.hpp"
 #include "identify/senders/hash_binding.hpp"
@@ -63,8 +62,6 @@ struct Route {
     const callers::WebhookProvider* webhook = nullptr;
     bool passes_handshakes = false;    ///< a verified delivery without an event id is only forwarded
     bool compares_deliveries = false;  ///< a webhook's key rule is the user's, so it may give two events one key
-    bool writes_scheme_4 = true;
-    base::Behaviours behaviours = {};
     bool replays_cookies = false;
     AcceptEncoding accept_encoding = AcceptEncoding::identity;
     /// Whether the log has said that a request had no recognized credential.

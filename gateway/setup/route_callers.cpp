@@ -32,7 +32,6 @@ std::shared_ptr<const Caller> read_caller(const Section& gateway, const std::str
     settings.audience_claim = section.text("audience-claim");
     settings.allow_http = section.flag("allow-http");
     settings.copy_headers = section.list("copy-headers");
-    settings.behaviours = gateway.behaviours();
     settings.key_file = section.file("key-file");
     settings.jwks_urls = section.list("jwks-url");
     if (settings.type == "jwt" || section.has("subject-claim")) settings.subject_claim = section.text("subject-claim");

@@ -39,10 +39,6 @@ public:
         if (leaves_paths_unprotected(gateway_, routes) && std::ranges::none_of(routes, protects_clients))
             warn("routes", "only webhooks are protected, so the retries of requests to other paths run again",
                  std::string(how_to_cover_other_paths));
-        if (!std::ranges::all_of(routes, &Route::writes_scheme_4))
-            warnings_.emplace_back(
-                "with request-hash-scheme, responses are not bound to hosts, accounts or unlisted credentials; remove "
-                "it when no gateway of 0.2.0 remains");
         for (const std::string& name : gateway_.below("callers").names()) {
             const auto uses = [&](const Route& route) {
                 return std::ranges::count(route.callers, name, &RouteCaller::name) > 0;
@@ -61,16 +57,11 @@ public:
 private:
     void review_paths(const Route& route) {
         const std::string key = "routes." + route.name + ".paths";
-        for (const std::string& path : gateway_.list(key)) {
-            if (!has_foreign_syntax(path)) continue;
-            const std::string message =
-                "'" + path + "' looks like a pattern of another router, and would not match as it does there";
-            const char* hint =
-                "write {id} for one segment and ** for the rest, or escape a literal character, as in %5B";
-            if ((route.protects ? route.behaviours : gateway_.behaviours()).refuses_foreign_patterns)
-                gateway_.refuse(key, message, hint);
-            warn(key, message, hint);
-        }
+        for (const std::string& path : gateway_.list(key))
+            if (has_foreign_syntax(path))
+                gateway_.refuse(
+                    key, "'" + path + "' looks like a pattern of another router, and would not match as it does there",
+                    "write {id} for one segment and ** for the rest, or escape a literal character, as in %5B");
     }
 
     void review_protection(const Route& route) {

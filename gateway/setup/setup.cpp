@@ -40,10 +40,8 @@ void read_listener(const Section& gateway, Setup& setup) {
 }
 
 void read_lifecycle(const Section& gateway, Setup& setup) {
-    setup.behaviours = gateway.behaviours();
-    setup.watches_files = gateway.has("watch-files") ? gateway.flag("watch-files") : setup.behaviours.watches_files;
+    setup.watches_files = gateway.flag("watch-files");
     auto required = gateway.list("requires");
-    if (!gateway.has("requires")) required = {setup.behaviours.readiness_follows_upstream ? "upstream" : "store"};
     setup.requires_store = std::erase(required, "store") > 0;
     setup.requires_upstream = std::erase(required, "upstream") > 0;
     if (!required.empty())
@@ -93,14 +91,13 @@ void refuse_loop(const Section& gateway, const Upstream& upstream, const SocketA
 }
 
 /// Routes that only exempt some paths leave the others to the default route.
-bool keeps_default_route(const Section& gateway, const Setup& setup) {
+bool keeps_default_route(const Setup& setup) {
     const auto replaces_default = [](const Route& route) {
         const auto covers_all = [](const PathPattern& path) { return path.text() == "/**"; };
         return route.protects || route.name == "default" ||
                (route.hosts.empty() && std::ranges::any_of(route.paths, covers_all));
     };
-    return setup.routes.empty() || (gateway.behaviours().keeps_default_route && setup.default_upstream &&
-                                    std::ranges::none_of(setup.routes, replaces_default));
+    return setup.routes.empty() || (setup.default_upstream && std::ranges::none_of(setup.routes, replaces_default));
 }
 
 /// Keeps clients from speaking to the service as the gateway.
@@ -137,7 +134,7 @@ void read_routes(const Section& gateway, Setup& setup) {
 
     const auto names = gateway.below("routes").names();
     for (const std::string& name : names) setup.routes.push_back(read_route(gateway, name, parts, false));
-    if (keeps_default_route(gateway, setup)) setup.routes.push_back(read_route(gateway, "default", parts, true));
+    if (keeps_default_route(setup)) setup.routes.push_back(read_route(gateway, "default", parts, true));
     setup.router.add(setup.routes, gateway);
     setup.warnings = route_warnings(gateway, setup.routes);
     reserve_questions(gateway, setup);

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "base/defaults/behaviours.hpp"
 #include "dashboard/site/settings.hpp"
 #include "nebis/configuration.hpp"
 #include "net/address.hpp"
@@ -31,7 +30,6 @@ struct Setup {
     std::size_t threads = 1;
     TlsContext tls;  ///< null: plain HTTP
     std::string access_log;
-    base::Behaviours behaviours = {};
     bool requires_store = true, requires_upstream = false, watches_files = false;
     std::optional<Engine> engine;  ///< in which the routes are registered
 

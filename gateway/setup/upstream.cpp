@@ -82,8 +82,6 @@ std::shared_ptr<const Upstream> read_upstream(const Section& gateway, const std:
     upstream->idle = section.millis("idle-millis");
     upstream->reuse_for_protected = section.flag("reuse-for-protected");
     upstream->late_response = section.millis("late-response-millis");
-    if (!section.has("late-response-millis") && section.behaviours().records_late_responses)
-        upstream->late_response = std::chrono::minutes(1);
     upstream->health_path = section.text("health-path");
     if (section.has("health-path") && !is_request_path(upstream->health_path))
         section.refuse("health-path", "is not a path", "write a path such as /healthz, without a host");

@@ -76,8 +76,7 @@ private:
 
 /// From now on, the operation's requests are stored, and `callback` is asked about the unfinished ones. It runs on
 /// threads of Nebis, and may block. `handler` is the one that serves the operation.
-/// **Errors**: throws `IdempotentException` if the operation has no steps, has `defaults` before "0.5", or has a
-/// callback already.
+/// **Errors**: throws `IdempotentException` if the operation has no steps, or has a callback already.
 AbandonedWatch on_abandoned(const Engine& engine, const Operation& operation, Handler handler,
                             AbandonedCallback callback);
 

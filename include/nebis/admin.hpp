@@ -230,8 +230,8 @@ public:
     /// Closes a record of `StandingEffects`. The request and its answer stay as they are.
     Result<ActionResult> acknowledge(const Action& action) const;
     /// Deletes a record and its cached response, so that its key can run again. See `Engine::purge`.
-    /// A record keeps its version when it finishes or is settled. So without `seen_status`, the action is stale for a
-    /// record that was once UNKNOWN, and with `defaults: "0.3"` for every finished record.
+    /// A record keeps its version when it finishes or is settled. So without `seen_status`, the action is stale for
+    /// every finished record.
     Result<ActionResult> purge(const Action& action) const;
     /// Has the operation's resolver decide an UNKNOWN record: here if this engine has it, else on an instance that
     /// does. For an unfinished request with steps, it runs the callback for abandoned requests.

@@ -96,9 +96,6 @@ struct Request {
     /// What the operator has checked: rows that are no payment of an unknown outcome, as "12", "12-15" or "Sheet!12",
     /// and the ids of successful records that do not belong in the file. See `Balance::Item::name`.
     std::vector<std::string> explained = {};
-    /// How many records the operator expects to be freed, or 0. Before `defaults: "0.5"`, the right number vouches for
-    /// a file that lists open records, but none of the successful payments.
-    std::size_t expected_to_free = 0;
 };
 
 /// What will be or was done about one record, or one row of the file.

@@ -35,7 +35,7 @@ public:
     /// The same for a list of an adapter.
     std::vector<std::string> list(std::string_view path) const;
     /// Returns a setting that names a file. A relative path is looked for beside the configuration file and in the
-    /// working directory. If it is in both, `defaults: "0.3"` and later take the former.
+    /// working directory. If it is in both, the former wins.
     std::string file(std::string_view path) const;
     /// Returns the files that the settings of adapters name.
     std::vector<std::string> adapter_files() const;
@@ -44,10 +44,6 @@ public:
     /// Returns the value that `key` has for an operation, after the policy and the configuration are merged.
     /// **Errors**: `misconfigured` if they contradict each other.
     Result<std::string> operation_text(const Policy& policy, std::string_view key) const;
-    /// Returns the general `defaults`.
-    DefaultsVersion defaults() const noexcept;
-    /// Returns the `defaults` of an operation. **Errors**: as `operation_text`.
-    Result<DefaultsVersion> defaults(const Policy& policy) const;
     /// Checks an operation that takes requests as `Engine::operation` does, except for what needs a store.
     Result<void> check(const Policy& policy, const Drivers& drivers) const;
 

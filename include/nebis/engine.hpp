@@ -42,8 +42,6 @@ public:
     const std::string& name() const noexcept;
     OnDuplicate on_duplicate() const noexcept;
     Mode mode() const noexcept;
-    /// The operation's own `defaults`, or else the general setting.
-    DefaultsVersion defaults() const noexcept;
     bool has_response_producer() const noexcept;
     std::chrono::milliseconds retention() const noexcept;
     std::size_t max_request_bytes() const noexcept;
@@ -198,8 +196,6 @@ public:
     std::vector<std::string> warnings() const;
     /// Returns a setting that adapters need, such as "http.documentation-url"; empty if it is not set.
     std::string setting(std::string_view path) const;
-    /// Returns the general `defaults` with which the engine was opened. An operation may have another value.
-    DefaultsVersion defaults() const noexcept;
 
     /// The settings of a configured data source, from which a store's `Database` can be opened for `atomic` handlers.
     /// An empty name means the default data source. The values include the password.

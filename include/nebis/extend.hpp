@@ -130,8 +130,8 @@ struct AtomicReport {
     std::exception_ptr failure;
     std::optional<Error> error;
     std::optional<BeginOutcome> begun;
-    /// `Store::hold_mark`, if the body may have effects that a rollback does not undo. With `defaults: "0.3"`, a
-    /// failure with an unknown outcome then blocks the key.
+    /// `Store::hold_mark`, if the body may have effects that a rollback does not undo. A failure with an
+    /// unknown outcome then blocks the key.
     std::string_view hold_mark = {};
     bool held = false;  ///< `rolled_back`: the runner has committed the record as UNKNOWN, with the hold mark
 };

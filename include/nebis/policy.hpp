@@ -92,16 +92,8 @@ enum class UndoExtent : std::uint8_t {
     part,      ///< it is owed once it has been called, and neither clears the effect nor replaces another undo step
 };
 
-/// The release whose default behaviour applies (`defaults`). Each value includes the earlier ones, so compare with
-/// `>=`. docs/operate/upgrade.md lists the differences.
-enum class DefaultsVersion : std::uint8_t {
-    v0_2,  ///< "0.2", which also applies if no version is set
-    v0_3,  ///< "0.3"
-    v0_4,  ///< "0.4"
-    v0_5,  ///< "0.5"
-    v0_6,  ///< "0.6"
-    v0_7,  ///< "0.7", recommended for new programs
-};
+/// The value of `defaults`, which has no effect.
+enum class DefaultsVersion : std::uint8_t { v0_7 };
 
 /// Where the idempotency key comes from. A string converts to a key expression, such as "#order.id".
 class KeyRule {
@@ -237,7 +229,7 @@ struct Policy {
     /// Describes how an adapter finds the principal, such as "jwt". It is part of the key rule that the store records,
     /// because another method gives old requests new keys.
     std::string caller_rule = {};
-    /// The defaults of this operation. Any field or key that is set overrides them.
+    /// Has no effect.
     Choice<DefaultsVersion> defaults = {};
     /// Earlier names of this operation, whose records still answer retries.
     Choice<std::vector<std::string>> previous_names = {};

@@ -119,15 +119,7 @@ public:
 
     /// True if the record may have had another status when the operator saw only its version.
     bool needs_seen_status() const {
-        if (action.seen_status || !is_final(record().status) || record().status == RecordStatus::marked) return false;
-        if (found.view.cause || state.core.context()->settings.behaviours().purge_requires_status) return true;
-        const auto entries = state.notes().client().run([&](AdminSession& session, Deadline deadline) {
-            return session.audit({.record_id = found.view.id, .limit = 1'000}, deadline);
-        });
-        if (!entries) return !runtime::lacks_admin_tables(entries.error());
-        return std::ranges::any_of(*entries, [&](const AuditEntry& entry) {
-            return is_about_current_attempt(entry, record()) && entry.action != "purge" && entry.result != "stale";
-        });
+        return !action.seen_status && is_final(record().status) && record().status != RecordStatus::marked;
     }
 
     void index() const {

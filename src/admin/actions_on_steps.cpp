@@ -149,7 +149,6 @@ Result<bool> correct_step(Admin::State& state, const Fleet& fleet, const Located
             entry.failure = {};
             entry.failure_types.clear();
         }
-        journal.last_exception.clear();
         return replaced;
     });
 }

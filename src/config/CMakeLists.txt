@@ -1,5 +1,5 @@
 nebis_core_part(config
-    SOURCES configuration.cpp declared_keys.cpp default_changes.cpp
+    SOURCES configuration.cpp declared_keys.cpp
             keys/http_and_log_keys.cpp cross_checks.cpp diagnostics.cpp keys/instance_keys.cpp json_schema.cpp
             key_names.cpp key_table.cpp load.cpp keys/operation_keys.cpp reference_page.cpp resolve.cpp keys/storage_keys.cpp
             foreign_exceptions.cpp keys/reporting_keys.cpp step_settings.cpp value.cpp value_checks.cpp

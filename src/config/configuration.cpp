@@ -102,14 +102,6 @@ Result<std::string> Configuration::operation_text(const Policy& policy, std::str
     return joined_items(config::value_of(*row, {unused, *resolved, {}}).items);
 }
 
-DefaultsVersion Configuration::defaults() const noexcept { return settings_->defaults.defaults_version; }
-
-Result<DefaultsVersion> Configuration::defaults(const Policy& policy) const {
-    auto resolved = config::resolve(*settings_, policy);
-    if (!resolved) return std::move(resolved).error();
-    return resolved->defaults_version;
-}
-
 std::string Configuration::file(std::string_view path) const {
     namespace fs = std::filesystem;
     std::string name = text(path);
@@ -118,9 +110,7 @@ std::string Configuration::file(std::string_view path) const {
     const fs::path given = platform::native_path(name);
     const fs::path beside = platform::native_path(written->second.source).parent_path() / given;
     std::error_code ignored;
-    if (fs::exists(given, ignored) &&
-        !(settings_->behaviours().prefers_file_beside_configuration && fs::exists(beside, ignored)))
-        return name;
+    if (fs::exists(given, ignored) && !fs::exists(beside, ignored)) return name;
     return platform::path_text(beside);
 }
 

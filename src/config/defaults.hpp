@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "base/defaults/behaviours.hpp"
 #include "nebis/policy.hpp"
 #include "telemetry/messages.hpp"
 
@@ -35,8 +34,7 @@ enum class StoreDetails : std::uint8_t { automatic, always, never };
 /// The resolved settings of one operation.
 struct OperationSettings {
     std::string operation;
-    DefaultsVersion defaults_version = DefaultsVersion::v0_7;
-    bool defaults_chosen = false;  ///< resolved: the configuration or the policy sets `defaults`
+    DefaultsVersion defaults_version = DefaultsVersion::v0_7;  ///< only checked
     Profile profile = Profile::strict;
     bool enabled = true;
     Enforcement enforcement = Enforcement::enforce;  ///< also `off` if `enabled` is false
@@ -127,9 +125,6 @@ struct OperationSettings {
     Extension<OutcomeResolver> outcome_resolver;
     Extension<TransactionHooks> transaction_hooks;
     Extension<const Redactor> redactor;
-
-    /// What this operation's `defaults` switch on.
-    const base::Behaviours& behaviours() const noexcept { return base::behaviours_of(defaults_version); }
 };
 
 /// A store's database (`datasources.<name>`) or a lock service (`lock`, `locks.<name>`).
@@ -146,7 +141,7 @@ struct SchedulerSettings {
     bool enabled = true;
     std::chrono::milliseconds interval{60'000};
     std::string cron = "0 0 2 * * ?";
-    std::string time_zone = "UTC";  ///< of `cron`; the loader makes it "local" under the new defaults
+    std::string time_zone = "local";                        ///< of `cron`
     std::chrono::milliseconds processing_timeout{300'000};  ///< recovery skips younger records
     bool own_rows_only = false;
     std::chrono::milliseconds own_rows_for{1'800'000};  ///< after this, any instance recovers them

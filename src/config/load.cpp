@@ -165,8 +165,6 @@ private:
             }
         }
         for (const auto& [path, written] : all) put(path, written);
-        if (settings_.behaviours().cleans_up_in_local_time && !all.contains("scheduler-time-zone"))
-            settings_.scheduler.time_zone = "local";
     }
 
     void put(const std::string& path, const Written& written) {

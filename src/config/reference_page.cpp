@@ -52,7 +52,6 @@ restart; [the gateway](../guide/gateway.md) reloads its own keys and those marke
 ```yaml
 nebis:
   idempotent:
-    defaults: "0.7"
     lock-expire-millis: 10000
     record-expire-hours: 24
     duplicate-handler: throw
@@ -76,7 +75,6 @@ Leave the others at their defaults until an error or a guide names one. The gate
 
 | key | set it to |
 | --- | --- |
-| [`defaults`](#defaults) | select the current defaults: write `"0.7"` in every new configuration |
 | [`service`](#service) | keep apart the records of services that share a store |
 | [`datasources.primary.url`](#stores-and-locks) | name the store that all instances share |
 | [`datasources.primary.create-schema`](#datasourcesnamecreate-schema) | create the tables at start-up |
@@ -93,8 +91,6 @@ Leave the others at their defaults until an error or a guide names one. The gate
 | [`lock-renew.max-expire-millis`](#lock-renewmax-expire-millis) | allow a slow handler more time |
 | [`max-response-bytes`](#max-response-bytes) | replay large responses |
 | [`enforcement`](#enforcement) | try Nebis on live traffic without changing any response |
-
-What a description says about one value of `defaults`, such as `"0.3"`, also holds for the later values.
 
 ## Sources and syntax
 

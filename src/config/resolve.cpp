@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "config/cross_checks.hpp"
-#include "config/default_changes.hpp"
 #include "config/diagnostics.hpp"
 #include "config/key_table.hpp"
 #include "config/settings.hpp"
@@ -33,7 +32,6 @@ Overrides values_of(const Policy& p) {
     };
     const auto same = [](const auto& value) { return value; };
     const auto size = [](std::size_t value) { return std::to_string(value); };
-    put("defaults", p.defaults, [](DefaultsVersion v) { return word(v, defaults_names); });
     put("key-required", p.key_required, flag);
     put("scope", p.scope, [](Scope v) { return word(v, std::array{"caller", "tenant", "public"}); });
     put("mode", p.mode, [](Mode v) { return word(v, std::array{"execute", "atomic", "hooked", "mark"}); });
@@ -128,7 +126,6 @@ public:
         if (!faults_.empty()) return to_error(faults_);
         bend();
         op_.default_noise_chosen = parent_ || layer("default-noise") != Layer::built_in;
-        op_.defaults_chosen = true;
         return std::move(op_);
     }
 

@@ -83,7 +83,7 @@ struct Settings {
     std::map<std::string, DataSource> locks;  ///< additional lock services, selected by `lock-name`
     std::string key_prefix;                   ///< prefix of every name in a shared lock service
     bool key_rule_guard = true;
-    std::optional<std::size_t> request_hash_scheme;  ///< of new records; empty: the newest
+    unsigned char request_hash_scheme = 0;  ///< only checked
     SchedulerSettings scheduler;
     LimitSettings limits;
     BreakerSettings breaker;
@@ -106,9 +106,6 @@ struct Settings {
     std::map<std::string, ShownValue, std::less<>> shown;
     std::map<std::string, Location, std::less<>> where;  ///< the location of each written value, by dotted path
     std::vector<std::string> warnings;                   ///< "file:line:column: …"
-
-    /// What the instance's `defaults` switch on. For one operation, ask its `OperationSettings`.
-    const base::Behaviours& behaviours() const noexcept { return defaults.behaviours(); }
 };
 
 /// The token secrets as TokenService::make takes them.

@@ -97,8 +97,6 @@ private:
                     "name the steps whose effects it reverses");
         if (op_.step_kind != StepKind::ordered)
             refuse({}, "a step that undoes another one must be ordered", "remove its kind");
-        if (!parent.behaviours().enforces_step_rules)
-            refuse({}, "it undoes another step, but its request's retries are not checked", "set `defaults: 0.6`");
     }
 
     /// The request has been identified, compared and counted, so none of that applies to its steps.
@@ -193,7 +191,6 @@ std::optional<Complaint> find_undeclared_undo(std::span<const OperationSettings*
 void inherit_from_parent(OperationSettings& step, const OperationSettings& parent) {
     step.parent = parent.operation;
     if (step.operation.starts_with(parent.operation + ".")) step.step = step.operation.substr(step.parent.size() + 1);
-    step.defaults_version = parent.defaults_version;
     step.enforcement = parent.enforcement;
     step.retention = parent.retention;
     step.lease = parent.lease;

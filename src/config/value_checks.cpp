@@ -2,7 +2,6 @@
 #include "config/value_checks.hpp"
 
 #include "base/host_port.hpp"
-#include "config/default_changes.hpp"
 #include "config/schedule/cron.hpp"
 #include "identify/expression/key_expression.hpp"
 
@@ -131,13 +130,15 @@ std::optional<Complaint> check_url(std::string_view text) {
     return plain("is not a valid URL", "write https://… with special characters percent-encoded");
 }
 
-std::optional<Complaint> check_defaults_version(std::string_view text) {
-    if (std::ranges::count(defaults_names, text) > 0) return std::nullopt;
-    if (text == "0.8")
-        return Complaint{"is not a version of the defaults, because release 0.8 has none of its own",
-                         R"(write "0.7", which is the newest)"};
-    return Complaint{"is not a version of the defaults that this release has",
-                     R"(write "0.7" for the current defaults, or one of "0.2" to "0.6" for those of earlier releases)"};
+std::optional<Complaint> check_defaults_version(std::string_view) {
+    return Complaint{"is not supported, because Nebis has one set of rules",
+                     "remove `defaults`; if the service has run with a value below 0.7, first follow the steps under "
+                     "\"Defaults\" in docs/operate/upgrade.md"};
+}
+
+std::optional<Complaint> check_hash_scheme(std::string_view) {
+    return Complaint{"is not a scheme that Nebis writes",
+                     "remove `request-hash-scheme`; records of every scheme still answer. See docs/operate/upgrade.md"};
 }
 
 std::optional<Complaint> check_time_zone(std::string_view text) {

@@ -329,7 +329,7 @@ Result<std::string> Identifier::State::from(Kind source, Identification& work) c
 }
 
 Identification::Identification(const Identifier& identifier, const Request& request)
-    : Identification(*identifier.state_, request, identifier.state_->rules.key_scheme) {}
+    : Identification(*identifier.state_, request, current_scheme) {}
 
 Identification::Identification(const Identifier::State& state, const Request& request, std::uint8_t key_scheme)
     : state_(state), request_(request), key_scheme_(key_scheme), body_(request, state_.rules.limits) {}
@@ -384,12 +384,8 @@ Result<CanonicalHash> Identification::hash_received(const Request& received) {
 }
 
 std::uint8_t Identification::scheme_for_request(std::uint8_t configured) const noexcept {
-    if (const auto* proxied = proxied_form(request_); proxied && configured == current_scheme)
-        return proxied->writes_scheme_4 ? received_scheme : configured;
-    const bool binary = has_binary_body(request_) && !request_.forms->scheme_is_pinned;
-    const bool received =
-        received_form(request_) && !(request_.forms->received_is_new && state_.rules.is_scheme_pinned);
-    return configured == current_scheme && (binary || received) ? received_scheme : configured;
+    const bool has_form = proxied_form(request_) || has_binary_body(request_) || received_form(request_);
+    return configured == current_scheme && has_form ? received_scheme : configured;
 }
 
 Result<std::string> Identification::all_parameters() {
@@ -425,9 +421,7 @@ Result<Identity> Identification::key() {
 
 std::uint8_t Identification::scheme() const noexcept {
     if (state_.rules.compare == Compare::key) return no_scheme;
-    if (state_.rules.hash_scheme == current_scheme && has_envelope(request_) && !request_.forms->scheme_is_pinned)
-        return received_scheme;
-    return scheme_for_request(state_.rules.hash_scheme);
+    return has_envelope(request_) ? received_scheme : scheme_for_request(current_scheme);
 }
 
 Result<RequestHash> Identification::hash() {

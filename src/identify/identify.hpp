@@ -39,9 +39,7 @@ struct IdentifyRules {
     Scope scope = Scope::caller;
     bool caller_required = false;  ///< reject a request without the principal or tenant that its scope needs
     HashLimits limits = {};
-    std::uint8_t hash_scheme = current_scheme;  ///< of new records
-    bool is_scheme_pinned = false;              ///< `request-hash-scheme` is set
-    std::size_t key_min = 1;                    ///< minimum length of a key from a header
+    std::size_t key_min = 1;  ///< minimum length of a key from a header
     std::size_t key_max = 255;
     std::size_t public_key_min = 2;  ///< the minimum in the public scope, where short keys are easy to guess
     std::shared_ptr<const KeyGenerator> generator = {};       ///< for KeyRule::Kind::generator
@@ -53,10 +51,8 @@ struct IdentifyRules {
     std::string caller_rule = {};
     std::string stored_operation = {};  ///< the operation's name in trace ids; empty: `operation`
 
-    std::uint8_t key_scheme = current_scheme;    ///< for keys that are derived from the request's content
     std::optional<PreviousRules> previous = {};  ///< empty: the operation has no records of an older release
-    bool check_previous_keys = true;             ///< see `Identification::previous_identities`
-    bool has_older_forms = true;                 ///< false: all of its records were made with today's `RequestForms`
+    bool has_older_forms = true;                 ///< false: it was first registered with today's `RequestForms`
     bool has_steps = false;
 };
 
@@ -143,6 +139,9 @@ public:
     /// The other keys that this request has in earlier releases, or in this release with the previous noise. Empty for
     /// most requests. The identities have no hash. Call it after `key`.
     std::vector<Identity> previous_identities(const Identity& current) const;
+    /// The one of those that the request has from its arguments or content alone, without its `RequestForms`. It is
+    /// returned even if the operation has no older forms.
+    std::optional<Identity> content_identity(const Identity& current) const;
 
     Body& body() noexcept { return body_; }
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "base/number.hpp"
 #include "nebis/answer.hpp"
 #include "nebis/request.hpp"
 
@@ -20,11 +19,6 @@ class NoiseFilter;
 /// The scheme of a request that is hashed as it was received. The rules are those of scheme 3.
 inline constexpr std::uint8_t received_scheme = 4;
 
-/// Takes the value of `request-hash-scheme`, which is empty if that is not set.
-inline bool pins_scheme_before_4(std::string_view setting) {
-    return base::parse_number<unsigned>(setting).value_or(received_scheme) < received_scheme;
-}
-
 /// What a language binding or the gateway knows about a request besides the fields of `Request`.
 struct RequestForms {
     struct Caller {
@@ -36,7 +30,6 @@ struct RequestForms {
     struct Proxied {
         /// Takes the place of `Request::binding` in scheme 4. It also covers the host, tenant and account.
         std::array<unsigned char, 16> binding = {};
-        bool writes_scheme_4 = true;
         /// How many stored redirects led to this request. Each step has its own record under the one key.
         unsigned redirects = 0;
         std::string marks = {};  ///< of the fields that `binding` covers; see senders/field_marks.hpp
@@ -69,6 +62,8 @@ struct RequestForms {
     std::optional<Caller> previous_caller = {};
     /// The header with the binding's own key as an earlier release made it, if that differs.
     std::optional<Header> previous_key = {};
+    /// The earlier keys, callers and forms are those of a C program's own releases, which only it can end.
+    bool are_of_program = false;
     /// The arguments may differ between retries, so an earlier scheme's hash of them cannot show a mismatch.
     bool arguments_vary = false;
     /// An earlier release of the binding made the key without the request's headers.
@@ -83,8 +78,6 @@ struct RequestForms {
     /// For a body that is a JSON copy of a binary message: returns that message's canonical bytes, without the noise.
     /// They are hashed in its place.
     std::function<std::string(const NoiseFilter&)> binary_body = {};
-    /// `request-hash-scheme` is below 4, so `envelope` and `binary_body` serve only to compare with existing records.
-    bool scheme_is_pinned = false;
     /// Business fields that the program has computed itself.
     std::vector<Header> fields = {};
     /// For a body that is an encoded copy: the size of the original, to which the limit applies.

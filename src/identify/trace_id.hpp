@@ -26,7 +26,6 @@ std::string make_step_trace_id(std::string_view run, std::string_view step, std:
 std::string make_step_key(std::string_view parent_trace_id, std::string_view step, std::string_view item);
 
 /// The name of a record in a lock service, which several record tables may share. It has the form of a hashed trace id.
-/// Releases up to 0.2.0 use the trace id itself.
 std::string make_lock_name(std::string_view table_id, std::string_view trace_id);
 
 }  // namespace nebis::identify

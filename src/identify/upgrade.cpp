@@ -12,8 +12,6 @@ namespace {
 constexpr std::string_view new_operation_suffix = "/3";
 constexpr std::string_view no_older_forms_suffix = "/4";
 
-bool writes_for_previous_release(const IdentifyRules& rules) { return rules.hash_scheme < current_scheme; }
-
 IdentifyRules with_long_noise_list(IdentifyRules rules) {
     rules.default_noise = DefaultNoise::all;
     return rules;
@@ -33,19 +31,14 @@ RuleAgreement inherited(const IdentifyRules& configured, bool noise_chosen) {
     agreed.rules = noise_chosen ? configured : with_long_noise_list(configured);
     agreed.inherits_noise = !noise_chosen;
     agreed.digest = rule_digest(agreed.rules);
-    if (writes_for_previous_release(configured)) agreed.rules.key_scheme = previous_scheme;
     agreed.rules.previous = PreviousRules{agreed.rules.noise, agreed.rules.default_noise, true};
     return agreed;
 }
 
-RuleAgreement not_inherited(const IdentifyRules& configured) {
-    return {configured, rule_digest(configured).append(new_operation_suffix)};
-}
-
 }  // namespace
 
-RuleAgreement rules_for_new_operation(const IdentifyRules& configured, bool noise_chosen) {
-    return writes_for_previous_release(configured) ? inherited(configured, noise_chosen) : not_inherited(configured);
+RuleAgreement rules_for_new_operation(const IdentifyRules& configured) {
+    return {configured, rule_digest(configured).append(new_operation_suffix)};
 }
 
 RuleAgreement rules_without_older_forms(const IdentifyRules& configured) {
@@ -56,16 +49,14 @@ RuleAgreement rules_without_older_forms(const IdentifyRules& configured) {
 
 RuleAgreement rules_for_known_operation(const IdentifyRules& configured, bool noise_chosen, std::string_view stored) {
     if (stored.ends_with(no_older_forms_suffix)) return rules_without_older_forms(configured);
-    if (stored.ends_with(new_operation_suffix)) return not_inherited(configured);
+    if (stored.ends_with(new_operation_suffix)) return rules_for_new_operation(configured);
     RuleAgreement agreed = inherited(configured, noise_chosen);
     // Dropping the long noise list needs no `accept-key-rule` while the keys made with that list are still looked up.
-    if (agreed.digest == stored || configured.default_noise != DefaultNoise::none || !configured.check_previous_keys)
-        return agreed;
+    if (agreed.digest == stored || configured.default_noise != DefaultNoise::none) return agreed;
     for (const IdentifyRules& before :
          {with_long_noise_list(configured), with_long_noise_list(without_built_in_names(configured))}) {
         if (rule_digest(before) != stored) continue;
         agreed.rules.previous = PreviousRules{before.noise, before.default_noise, true};
-        agreed.rules.key_scheme = current_scheme;  // 0.1.0 makes other keys anyway, and these cannot collide with them
         agreed.digest = stored;
         break;
     }
@@ -73,8 +64,7 @@ RuleAgreement rules_for_known_operation(const IdentifyRules& configured, bool no
 }
 
 RuleAgreement rules_without_guard(const IdentifyRules& configured, bool noise_chosen) {
-    if (writes_for_previous_release(configured)) return inherited(configured, noise_chosen);
-    RuleAgreement agreed = not_inherited(configured);
+    RuleAgreement agreed = rules_for_new_operation(configured);
     agreed.rules.previous =
         PreviousRules{configured.noise, noise_chosen ? configured.default_noise : DefaultNoise::all, false};
     return agreed;
@@ -109,7 +99,7 @@ Result<RequestHash> Identifier::hash_like(const Request& request, const RequestH
         return with_steps_flag(hash_like(request, {without_steps_flag(stored.scheme), stored.digest}));
     if (stored.scheme == reserved_key_hash.scheme)
         return Error(ErrorKind::unsupported, "an instance with newer settings handles this request under another key",
-                     {}, "give all instances the same request-hash-scheme and default-noise")
+                     {}, "finish the upgrade, and give all instances the same default-noise")
             .with_code("scheme-unknown");
     // Code may call a listener's method directly. That call has no envelope, so only the arguments are compared.
     if (stored.scheme == received_scheme && request.arguments && request.binding.empty() && !has_envelope(request) &&
@@ -158,15 +148,24 @@ std::optional<RequestHash> Identifier::hash_under_previous_key(const Request& re
     return *made;
 }
 
+std::optional<Identity> Identification::content_identity(const Identity& current) const {
+    if (!request_.forms || has_further_origin(request_)) return std::nullopt;
+    const RequestForms& forms = *request_.forms;
+    const bool hashes_form = (forms.received || forms.binary_body) && current.source == KeyRule::Kind::all_parameters;
+    if (forms.message_key.empty() && !hashes_form) return std::nullopt;
+    Request older = request_;
+    older.forms.reset();
+    auto identity = Identification(state_, older, key_scheme_).key();
+    if (!identity || !identity->keyed || identity->trace_id == current.trace_id) return std::nullopt;
+    return *std::move(identity);
+}
+
 std::vector<Identity> Identification::identities_of_older_forms(const Identity& current) const {
     std::vector<Identity> all;
+    if (!state_.rules.has_older_forms) return all;
+    if (auto identity = content_identity(current)) all.push_back(*std::move(identity));
     const RequestForms& forms = *request_.forms;
-    const bool key_changed = !forms.message_key.empty() ||
-                             ((forms.received || forms.binary_body) && current.source == KeyRule::Kind::all_parameters);
-    const bool had_other_input = forms.previous_caller || forms.headers_are_new;
-    // The setting may date from an earlier upgrade, and a provider redelivers a webhook for days.
-    const bool checks = state_.rules.check_previous_keys || forms.proxied;
-    if (!state_.rules.has_older_forms || !checks || (!key_changed && !had_other_input)) return all;
+    if (!forms.previous_caller && !forms.headers_are_new) return all;
     Request older = request_;
     older.forms.reset();
     const auto add = [&] {
@@ -174,7 +173,6 @@ std::vector<Identity> Identification::identities_of_older_forms(const Identity& 
         if (identity && identity->keyed && identity->trace_id != current.trace_id)
             all.insert(all.begin(), *std::move(identity));  // every instance reserves the oldest key first
     };
-    if (key_changed) add();
     if (forms.proxied && !forms.proxied->principal_of_0_4.empty()) {
         older.principal = forms.proxied->principal_of_0_4;
         add();
@@ -184,7 +182,7 @@ std::vector<Identity> Identification::identities_of_older_forms(const Identity& 
         older.tenant = forms.previous_caller->tenant;
     }
     if (forms.headers_are_new) older.headers.clear();
-    if (had_other_input) add();
+    add();
     return all;
 }
 
@@ -197,7 +195,7 @@ std::vector<Identity> Identification::previous_identities(const Identity& curren
     using Kind = KeyRule::Kind;
     std::vector<Identity> all;
     const IdentifyRules& rules = state_.rules;
-    if (!rules.previous || !rules.check_previous_keys || rules.key_scheme < current_scheme) return all;
+    if (!rules.previous) return all;
     if (current.source == Kind::header || current.source == Kind::token) return all;
     const bool hashed_key = current.source == Kind::all_parameters;
     const bool key_may_differ = !request_.previous_body.empty() ||

@@ -9,8 +9,8 @@
 /// Decides how an operation identifies requests, given the key rule that is saved in its store.
 ///
 /// The store holds one digest for each operation. Release 0.1.0 wrote the bare digest; operations that a later release
-/// registered carry a suffix. An operation with a bare digest is "inherited": it may have records of 0.1.0, and
-/// instances of 0.1.0 may still serve it. Its digest stays bare, so that those instances can restart.
+/// registered carry a suffix. An operation with a bare digest is "inherited": it may have records of 0.1.0. Its
+/// digest stays bare, so that the fleet can roll back.
 namespace nebis::identify {
 
 struct RuleAgreement {
@@ -20,14 +20,15 @@ struct RuleAgreement {
     bool inherits_noise = false;
 };
 
-/// For an operation that has no digest in its store yet. `noise_chosen`: the configuration sets `default-noise`.
-RuleAgreement rules_for_new_operation(const IdentifyRules& configured, bool noise_chosen);
+/// For an operation that has no digest in its store yet.
+RuleAgreement rules_for_new_operation(const IdentifyRules& configured);
 
-/// For a new operation with `Policy::has_request_forms`. Its suffix says that no request has a key of an older form,
-/// and keeps release 0.2.0, which would make such keys, from serving it.
+/// For a new operation with `Policy::has_request_forms`. Its suffix says that no request has a key of an older form.
+/// Only an instance of an earlier release with lowered `defaults` has made such keys anyway.
 RuleAgreement rules_without_older_forms(const IdentifyRules& configured);
 
 /// For an operation whose store holds `stored`. If the result's digest differs from that, the key rule has changed.
+/// `noise_chosen`: the configuration sets `default-noise`.
 RuleAgreement rules_for_known_operation(const IdentifyRules& configured, bool noise_chosen, std::string_view stored);
 
 /// Without `key-rule-guard` no digest is stored, so any operation may have records of 0.1.0.

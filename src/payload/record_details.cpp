@@ -58,7 +58,6 @@ void read_step_detail(RecordDetails& details, std::string_view name, std::string
         details.steps = {};
         while (!value.empty()) details.steps.names.emplace_back(base::next_piece(value, ','));
     } else if (name == "resume" || name == "enforced") {
-        details.steps.enforced = name == "enforced";
         details.steps.resume_millis = base::parse_number<std::int64_t>(value).value_or(0);
     } else if (name == "keys") {
         details.steps.keys_from_run = value == "run";
@@ -120,7 +119,7 @@ void append_steps(std::string& line, const StoredSteps& steps) {
     append_detail(line, "steps", names);
     append_detail(line, steps.has_parts ? "parts-run" : "run", steps.run);
     if (steps.counts_database_steps) append_detail(line, "counts", "database");
-    append_detail(line, steps.enforced ? "enforced" : "resume", std::to_string(steps.resume_millis));
+    append_detail(line, "enforced", std::to_string(steps.resume_millis));
     if (steps.keys_from_run) append_detail(line, "keys", "run");
     if (steps.journal_bytes) append_detail(line, "journal", std::to_string(*steps.journal_bytes));
     if (steps.saved_bytes > 0) append_detail(line, "saved", std::to_string(steps.saved_bytes));

@@ -32,15 +32,12 @@ struct StoredSteps {
     std::vector<std::string> names;
     std::int64_t resume_millis = 0;  ///< after its creation, all finished steps are certainly kept for this long
     std::vector<Header> binding;     ///< of the sender, who alone may resume it; also without steps
-    /// The rules of `enforces_step_rules` hold until it ends. The line then has `enforced` in place of `resume`, so
-    /// release 0.4.0 finds no time to resume it.
-    bool enforced = false;
-    bool keys_from_run = false;  ///< the steps' keys depend on `run`, and not on the request's key
+    bool keys_from_run = false;      ///< the steps' keys depend on `run`, and not on the request's key
     /// The sizes of the journal and of the saved request, which stand in this order between the line and the body. A
     /// first attempt has a journal of size 0, and release 0.4.0 has none.
     std::optional<std::size_t> journal_bytes = {};
     std::size_t saved_bytes = 0;
-    bool counts_database_steps = false;  ///< it began with that behaviour, and keeps it
+    bool counts_database_steps = false;  ///< false in older records; see `StepEffect::local`
     /// A step undoes a part of an effect. The line then has `parts-run` in place of `run`, so release 0.6.0, which
     /// would take that step for an alternative, does not resume the request.
     bool has_parts = false;

@@ -82,7 +82,7 @@ std::string encode_journal(const StepJournal& journal) {
         if (entry.state != JournalEntry::State::not_started) detail::append_item(entries, encode_entry(entry));
     return std::string(journal_tag) +
            item_list({std::to_string(journal.attempt), journal.complete ? "1" : "0", journal.undoing ? "1" : "0",
-                      Codec<Items>::encode(journal.first_names), journal.stop_reason, journal.last_exception, entries,
+                      Codec<Items>::encode(journal.first_names), journal.stop_reason, std::string(), entries,
                       std::to_string(journal.listed_by)});
 }
 
@@ -93,8 +93,8 @@ std::optional<StepJournal> decode_journal(std::string_view bytes) {
                         .complete = list.next() == "1",
                         .undoing = list.next() == "1",
                         .first_names = list.items(),
-                        .stop_reason = std::string(list.next()),
-                        .last_exception = std::string(list.next())};
+                        .stop_reason = std::string(list.next())};
+    list.next();  // unused; older records have an exception's type here
     for (ItemReader entries(list.next()); entries.has_more();) {
         auto entry = decode_entry(entries.next());
         if (!entry) return std::nullopt;

@@ -46,7 +46,6 @@ struct StepJournal {
     bool undoing = false;                       ///< the callback for abandoned requests has started to undo it
     std::vector<std::string> first_names = {};  ///< the steps that the first attempt declared
     std::string stop_reason = {};               ///< why the last attempt was stopped; it names no item
-    std::string last_exception = {};            ///< the type that ended the last attempt, if no step has started since
     std::vector<JournalEntry> entries = {};
     std::uint64_t listed_by = 0;  ///< the version of an attempt that may have written a standing entry
 

@@ -17,10 +17,6 @@ bool has_open_step(StepList steps) {
     });
 }
 
-bool has_thrown(const StepFacts& step) {
-    return step.kind != StepKind::optional && (step.seen == StepSeen::refusal || step.seen == StepSeen::failure);
-}
-
 bool was_declined(const StepFacts& step) {
     const bool returned_refusal = step.seen == StepSeen::value && step.returned == Returned::refusal;
     return step.kind != StepKind::optional && (step.seen == StepSeen::refusal || returned_refusal);
@@ -49,11 +45,7 @@ RequestEnding wanted_ending(const RequestFacts& request, StepList steps, const E
     if (exit.source) return {steps[*exit.source].state == StepStatus::failed_for_good ? failure_of_step : unfinished};
     if (exit.is_temporary) return {};
     // A declined card needs no undo step, and the application may report it with an exception of its own.
-    if (!request.ends_by_repeat)
-        return {std::ranges::any_of(steps, was_declined) && has_no_effect_left(steps) ? failure_of_step : unfinished};
-    // Without a client, nobody would hear of a wrong refusal.
-    if (request.abandoned || std::ranges::none_of(steps, has_thrown)) return {};
-    return {.kind = exit.repeats ? repeated_exception : unfinished, .remember = true};
+    return {std::ranges::any_of(steps, was_declined) && has_no_effect_left(steps) ? failure_of_step : unfinished};
 }
 
 /// True if nothing is left that a retry or an operator could save. That includes a retry that is stopped because it no

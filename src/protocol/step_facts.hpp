@@ -41,7 +41,7 @@ enum class StepSeen : std::uint8_t {
 /// What it means if a request fails after a step has succeeded.
 enum class StepEffect : std::uint8_t {
     stands,
-    local,  ///< before `defaults: "0.7"`, for a database step that no undo step names: it stands, but is not listed
+    local,  ///< in a request of older rules, a database step that no undo step names: it stands, but is not listed
     stays,
 };
 
@@ -87,7 +87,6 @@ struct RequestFacts {
     bool may_resume = true;
     bool undoing = false;          ///< the callback for abandoned requests has started to undo it
     bool callback_undoes = false;  ///< that callback is calling the steps, or ending the request
-    bool ends_by_repeat = false;   ///< the rule of `defaults: "0.5"` for an unrelated exception
     bool fails = false;            ///< its handler has ended with an exception, or with a value that reports a failure
 };
 

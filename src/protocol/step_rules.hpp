@@ -6,7 +6,7 @@
 #include <optional>
 
 /// May this step start, and may this request end? What a request has seen of a step, it sees again; only the failure of
-/// an undo step is an exception. The caller enforces the answers or, under earlier defaults, only reports them.
+/// an undo step is an exception.
 namespace nebis::protocol {
 
 /// Why a step may not start, or a request may not end.
@@ -66,7 +66,6 @@ struct ExitFacts {
     bool is_final = false;                   ///< its type or a list makes the exception the request's result
     bool is_rejection = false;               ///< it is a `Rejected`
     bool is_temporary = false;               ///< its type or a list says that a retry may succeed
-    bool repeats = false;                    ///< it has the type that `RequestEnding::remember` asked to keep
     std::optional<std::size_t> source = {};  ///< the step whose exception it is or wraps
 };
 
@@ -78,12 +77,10 @@ struct RequestEnding {
         as_handler_says,
         refusal_of_step,
         failure_of_step,
-        repeated_exception,
         undone,
     };
     Kind kind = Kind::unfinished;
     StepVerdict obstacle = {};  ///< the caller gets it in place of the handler's result
-    bool remember = false;      ///< keep the exception's type for the next attempt
 
     bool ends() const noexcept { return kind >= Kind::as_handler_says; }
 };

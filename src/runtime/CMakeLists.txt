@@ -13,8 +13,8 @@ nebis_core_part(runtime
             call/parts/correction.cpp call/parts/flight_member.cpp call/parts/handler_runner.cpp
             call/parts/quota_ticket.cpp call/parts/request_hasher.cpp call/parts/request_snapshot.cpp
             call/parts/observer.cpp call/parts/resume_part.cpp call/parts/step_part.cpp call/parts/unprotected.cpp
-            context/defaults_notice.cpp context/handler_checks.cpp context/operation_state.cpp context/previous_key.cpp context/shard_map.cpp
-            context/abandoned_runner.cpp context/unenforced_rules.cpp
+            context/handler_checks.cpp context/operation_state.cpp context/previous_key.cpp context/shard_map.cpp
+            context/abandoned_runner.cpp
             duplicates/local_cache.cpp duplicates/remote_waiters.cpp duplicates/single_flight.cpp
             engine/backends.cpp engine/core.cpp engine/engine.cpp engine/extension_lookup.cpp engine/fleet_checks.cpp
             engine/gauges.cpp engine/health.cpp engine/operation_registry.cpp engine/run_batch.cpp
@@ -23,7 +23,8 @@ nebis_core_part(runtime
             maintenance/ended_leases.cpp maintenance/eviction_retries.cpp maintenance/held_keys.cpp maintenance/record_actions.cpp maintenance/scheduler.cpp
             maintenance/step_keeper.cpp
             maintenance/step_lookup.cpp maintenance/abandoned_requests.cpp
-            reporting/canary.cpp reporting/erased_callers.cpp reporting/note_store.cpp reporting/operation_note.cpp reporting/place_note.cpp
+            reporting/canary.cpp reporting/erased_callers.cpp reporting/note_store.cpp reporting/old_key_review.cpp
+            reporting/operation_note.cpp reporting/place_note.cpp
             reporting/background_resolver.cpp reporting/questions.cpp reporting/request_series.cpp
             reporting/record_notes.cpp reporting/reporter.cpp reporting/summarizer.cpp reporting/summary.cpp
     LINK prometheus-cpp::core)

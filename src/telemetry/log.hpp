@@ -35,7 +35,6 @@ struct Event {
     std::string_view store = {};
     std::string_view request_id = {};
     std::string_view error_kind = {};  ///< The name of an ErrorKind, or the type of an exception.
-    std::string_view rule = {};        ///< A rule that only later `defaults` enforce.
     std::string_view detail = {};
     std::string_view hint = {};
     std::optional<std::uint64_t> suppressed = {};  ///< Lines of this kind that a rate limit dropped before this one.

@@ -111,7 +111,6 @@ std::string json_line(const Event& event, std::chrono::system_clock::time_point 
     line.text("request_id", event.request_id, 2 * name);
     line.text("instance", instance, name);
     line.text("error.type", event.error_kind, 2 * name);
-    line.text("rule", event.rule, name);
     line.text("detail", event.detail, 1200);
     line.text("hint", event.hint, 400);
     auto text = std::move(line).close();

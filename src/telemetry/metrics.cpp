@@ -3,7 +3,6 @@
 
 #include "telemetry/consumer_metrics.hpp"
 #include "telemetry/lease_rule.hpp"
-#include "telemetry/unenforced_rules.hpp"
 
 #include <prometheus/metric_family.h>
 #include <prometheus/text_serializer.h>
@@ -20,8 +19,6 @@ namespace nebis::telemetry {
 struct OperationEntry : OperationMetrics {
     std::atomic<bool> consumes{false};
     ConsumerMetrics consumer;
-    mutable std::mutex rules_mutex;  // guards the map, but not its entries
-    std::map<std::string, std::unique_ptr<UnenforcedRule>, std::less<>> unenforced_rules;
 };
 
 struct Metrics::State {
@@ -182,11 +179,6 @@ auto store_millis(Reading StoreMetrics::*field) {
     });
 }
 
-void sample_unenforced_rules(MetricFamily& family, const LabelList& labels, const OperationEntry& entry) {
-    const std::lock_guard lock(entry.rules_mutex);
-    for (const auto& [name, rule] : entry.unenforced_rules) sample(family, with(labels, "rule", name), rule->cases);
-}
-
 std::chrono::milliseconds lease_of(const OperationMetrics& m) {
     return std::chrono::milliseconds(m.lease_millis.value());
 }
@@ -262,9 +254,6 @@ std::vector<Row> operation_rows() {
                 "Requests without a key that ran unprotected (key-required: false).", operation_field(&O::keyless)),
         counter("nebis_observed_total", "operation, would", "Observe mode: what enforcement would have done.",
                 operation_field(&O::observed, "would", would_words)),
-        counter("nebis_unenforced_total", "operation, rule",
-                "Cases that a later value of the setting defaults would have stopped. Absent until the first case.",
-                per_operation(sample_unenforced_rules)),
         counter("nebis_quota_total", "operation, decision",
                 "Decisions of the quota on new keys: counted, allowed because the key was known, or rejected with 429.",
                 operation_field(&O::quota, "decision", quota_words)),
@@ -485,10 +474,6 @@ ConsumerMetrics& consumer_metrics(Metrics& metrics, std::string_view operation) 
     auto& entry = static_cast<OperationEntry&>(metrics.operation(operation));
     entry.consumes = true;
     return entry.consumer;
-}
-UnenforcedRule& unenforced_rule(OperationMetrics& metrics, std::string_view rule) {
-    auto& entry = static_cast<OperationEntry&>(metrics);
-    return find_or_make(entry.rules_mutex, entry.unenforced_rules, rule);
 }
 StoreMetrics& Metrics::store(std::string_view name) { return find_or_make(state_->mutex, state_->stores, name); }
 InstanceMetrics& Metrics::instance() noexcept { return state_->instance; }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "parked/review.hpp"
 
-#include "base/defaults/behaviours.hpp"
 #include "nebis/messaging_source.hpp"
 
 #include <set>
@@ -96,7 +95,6 @@ private:
     }
 
     bool take_up(Job& job, const Message& message) {
-        if (!base::behaviours_of(processor_.operation()).resumes_settled_messages) return false;
         const auto settled = index_.settled_status(job.entry);
         if (!settled) status_ = settled.error();
         if (!settled || !*settled) return false;

@@ -174,8 +174,7 @@ Result<bulk::Request> request_of(bulk::Verb verb, const ActionFlags& flags) {
                           .again = flags.again,
                           .free_unmentioned = flags.free_unmentioned,
                           .complete = flags.complete,
-                          .explained = flags.explained,
-                          .expected_to_free = flags.confirm_free.value_or(0)};
+                          .explained = flags.explained};
     if (flags.booking_delay) {
         const auto delay = bulk::parse_booking_delay(*flags.booking_delay);
         if (!delay) return delay.error();

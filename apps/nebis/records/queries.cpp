@@ -236,9 +236,6 @@ void add_records(CLI::App& app, ExitCode& code) {
         ->transform([](const std::string& format) { return format == "text" ? "table" : format; })
         ->check(CLI::IsMember({"table", "json", "csv"}));
     add_filter_flags(*list, filter->filter);
-    // Scripts for release 0.2.0 may pass these empty, for "all".
-    for (const char* name : {"--operation", "--since", "--until"})
-        list->get_option(name)->get_validator(0)->active(false);
     list->add_flag("--unsettled", filter->unsettled, "Unknown records, and processing ones whose lease has ended");
     list->add_flag("--unfinished", filter->unfinished, "Requests with steps that have stopped without a result");
     list->add_flag("--standing", filter->standing, "Failed requests with an effect that was not undone");

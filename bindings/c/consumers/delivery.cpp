@@ -2,7 +2,7 @@
 #include "consumers/delivery.hpp"
 
 #include "admin/consumers/unfinished.hpp"
-#include "base/defaults/behaviours.hpp"
+#include "attempt_limits.hpp"
 #include "base/json_writer.hpp"
 #include "binding_processor.hpp"
 #include "consumers/messages.hpp"
@@ -29,10 +29,7 @@ nebis_delivery::~nebis_delivery() {
     if (probe_) consumer_->failures->end_probe();
 }
 
-bool nebis_delivery::handles_failures() const {
-    return !has(NEBIS_OWN_ERROR_HANDLING) &&
-           nebis::base::behaviours_of(processor_.operation()).handles_listener_failures;
-}
+bool nebis_delivery::handles_failures() const { return !has(NEBIS_OWN_ERROR_HANDLING); }
 
 bool nebis_delivery::reruns_unknown() const {
     return processor_.operation().state()->settings.on_unknown != nebis::OnUnknown::hold;
@@ -101,7 +98,7 @@ void nebis_delivery::check_crashes() {
         !nebis::admin::has_steps(processor_.operation()))
         return;
     if (!consumer_->may_be_redelivered(message_) || consumer_->failures->has_failed(trace_id())) return;
-    const std::uint32_t limit = messaging::crash_limit(processor_.operation(), consumer_->state.settings.retry);
+    const std::uint32_t limit = messaging::max_crashed_attempts;
     // With `claim: inside`, a crash leaves no record. The first delivery may not be counted.
     if (consumer_->operation.claims &&
         crashes_.emplace(processor_.engine(), processor_.operation(), request_).crashes() + 1 >= limit)
@@ -157,12 +154,10 @@ void nebis_delivery::after_problem(std::string_view problem, std::string_view de
     if (reason.empty()) return decide(NEBIS_PASS_ON, problem == "in-progress" ? "in-progress" : "unavailable");
     if (reason == "outcome-unknown") return after_unknown(detail);
     if (reason == "damaged" || reason == "stopped") return park_if(parks_unknown(), reason, detail);
-    // A default error handler would drop a distinct message, so this one does not depend on `defaults`.
+    // A default error handler would drop a distinct message.
     if (reason == "mismatch") {
         // RocketMQ's own retries would only move the message to a topic that no list shows.
-        const bool has_only_broker_retries =
-            is_from_rocketmq_ && nebis::base::behaviours_of(processor_.operation()).handles_listener_failures;
-        return park_if(!has(NEBIS_OWN_ERROR_HANDLING) || has_only_broker_retries, reason, messaging::mismatch_text);
+        return park_if(handles_failures() || is_from_rocketmq_, reason, messaging::mismatch_text);
     }
     park_if(handles_failures(), reason, detail);
 }

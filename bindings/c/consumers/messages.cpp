@@ -59,14 +59,13 @@ void add_message_forms(Request& request, const nebis_message& from, const nebis_
     const messaging::Message message = message_of(from);
     auto forms = std::make_shared<identify::RequestForms>(request.forms ? *request.forms : identify::RequestForms());
     forms->from_binding = true;
-    forms->scheme_is_pinned = operation.open->scheme_is_pinned;
     if ((from.flags & NEBIS_ANY_ADDRESS) == 0) {
         forms->received.reset();
         forms->envelope = messaging::envelope_of(
             message, untrimmed_key(message, operation.operation.state()->identifier.rules().key));
     }
     if ((from.flags & NEBIS_ID_IS_KEY) != 0) forms->message_key = key_of_message(from, message);
-    if (!forms->message_key.empty() && from.size >= sizeof from)
+    if (!forms->message_key.empty())
         forms->origin = admin::origin_of(operation.operation, view(from.origin), message.redelivered);
     request.forms = std::move(forms);
 }

@@ -44,9 +44,7 @@ public:
         return send(statements, ends ? NEBIS_SQL_ENDS_TRANSACTION : NEBIS_SQL_IN_TRANSACTION, deadline);
     }
 
-    bool can_resume() const noexcept override {
-        return host_->sql()->size > offsetof(nebis_host_sql, resume) && host_->sql()->resume != nullptr;
-    }
+    bool can_resume() const noexcept override { return host_->sql()->resume != nullptr; }
 
     plain_sql::Replies resume(std::optional<Deadline> deadline) override {
         nebis_sql_reply reply;

@@ -35,9 +35,9 @@ std::vector<DriverKey> keys() {
                            "the exceptions. The Spring starter turns it on if it finds Redis by itself."));
     all.push_back(
         driver::driver_key("skip-atomic", DriverKey::Kind::flag, "false",
-                           "The requests that `cache-only` describes do not use Redis at all. From `defaults: \"0.7\"` "
-                           "on, nor does a Spring method above a transactional service. From `\"0.6\"` on, the Spring "
-                           "starter turns it on if it finds Redis by itself and `cache-only` is not set."));
+                           "The requests that `cache-only` describes do not use Redis at all. Nor does a Spring method "
+                           "above a transactional service. The Spring starter "
+                           "turns it on if it finds Redis by itself and `cache-only` is not set."));
     all.push_back(driver::driver_key(
         "wake", DriverKey::Kind::flag, "true",
         "Notify waiting duplicates in other processes when an attempt ends. With `false` they poll the store."));

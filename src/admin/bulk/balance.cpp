@@ -229,24 +229,10 @@ std::vector<Balance::Hold> Balancer::holds_of(const RecordView& view) const {
     return holds;
 }
 
-bool Balancer::is_vouched_for(std::size_t unmentioned) const {
-    const bool lists_only_open_records = balance_.unknown_listed.count > 0 && balance_.succeeded_listed.count == 0 &&
-                                         balance_.succeeded_missing.count > 0;
-    return !planner_.behaviours().requires_known_payments && lists_only_open_records && unmentioned > 0 &&
-           planner_.request.expected_to_free == unmentioned;
-}
-
 void Balancer::judge_unmentioned(const std::vector<const RecordView*>& unmentioned) {
-    const bool vouched_for = planner_.request.free_unmentioned && is_vouched_for(unmentioned.size());
-    if (vouched_for)
-        planner_.plan.warnings.push_back("the file lists none of the " +
-                                         std::to_string(balance_.succeeded_missing.count) +
-                                         " payments that are known to have succeeded, so it may be incomplete. To "
-                                         "enforce the rule requires_known_payments, set defaults to \"0.5\"");
     for (const RecordView* const view : unmentioned) {
         const Row row{.value = std::string(statement_.value_of(*view)), .record_id = view->id};
-        auto holds = planner_.request.free_unmentioned ? holds_of(*view) : std::vector<Balance::Hold>();
-        if (vouched_for) std::erase_if(holds, [](const auto& hold) { return hold.code == "missing-payments"; });
+        const auto holds = planner_.request.free_unmentioned ? holds_of(*view) : std::vector<Balance::Hold>();
         if (holds.empty()) {
             planner_.add_unmentioned(*view, row);
             continue;

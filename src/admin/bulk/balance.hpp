@@ -58,7 +58,6 @@ private:
     void add_coverage_holds(const Record& record, std::vector<Balance::Hold>& holds) const;
     std::vector<Balance::Hold> holds_of(const RecordView& view) const;
     /// True for a script that has asked its bank only about the open records, and knows how many it frees.
-    bool is_vouched_for(std::size_t unmentioned) const;
     void judge_unmentioned(const std::vector<const RecordView*>& unmentioned);
     /// A row that says "did not happen" or "refused" can be about an earlier payment of the record.
     void judge_unpaid_rows();

@@ -70,8 +70,6 @@ const runtime::OperationNote& Planner::operation(const RecordView& view) {
     return operations_.at(name);
 }
 
-const base::Behaviours& Planner::behaviours() const { return state_.core.context()->settings.behaviours(); }
-
 void Planner::add_unmentioned(const RecordView& view, const Row& row) {
     unmentioned_.emplace(view.id,
                          with_state(row, Row::State::unchanged, "not-mentioned", "the file does not mention it"));

@@ -42,7 +42,6 @@ public:
     /// Accepts the record whatever operators did before, because this operator has seen it as it is.
     void trust(const RecordView& view) { trusted_.insert(view.id); }
 
-    const base::Behaviours& behaviours() const;
     const runtime::OperationNote& operation(const RecordView& view);
 
     Result<Plan> finish() &&;

@@ -139,12 +139,10 @@ Result<void> RecordEraser::evict(const Table& table, const std::vector<Match>& m
         if (!*gate) continue;
         const auto id = lock_table_id(table, operation);
         if (!id) return id.error();
-        // Instances of release 0.2.0 use the trace id as the name.
-        for (const std::string& name : {identify::make_lock_name(*id, trace_id), trace_id})
-            if (auto evicted =
-                    (*gate)->evict(name, nullptr, operation.info.lease.lease.count(), runtime::admin_deadline());
-                !evicted)
-                return evicted;
+        const std::string name = identify::make_lock_name(*id, trace_id);
+        if (auto evicted = (*gate)->evict(name, nullptr, operation.info.lease.lease.count(), runtime::admin_deadline());
+            !evicted)
+            return evicted;
     }
     return {};
 }

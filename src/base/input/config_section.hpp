@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "base/defaults/behaviours.hpp"
 #include "base/input/ip_address.hpp"
 #include "base/number.hpp"
 #include "nebis/configuration.hpp"
@@ -29,7 +28,6 @@ public:
     std::string text(std::string_view key) const { return configuration_.text(path(key)); }
     std::vector<std::string> list(std::string_view key) const { return configuration_.list(path(key)); }
     std::string file(std::string_view key) const { return configuration_.file(path(key)); }
-    const Behaviours& behaviours() const { return behaviours_of(configuration_.defaults()); }
     bool flag(std::string_view key) const { return text(key) == "true"; }
     std::size_t number(std::string_view key) const { return parse_number<std::size_t>(text(key)).value_or(0); }
     std::chrono::milliseconds millis(std::string_view key) const { return std::chrono::milliseconds(number(key)); }

@@ -76,7 +76,7 @@ std::optional<std::int64_t> duration_in(std::int64_t unit_millis, const std::str
     return *millis / unit_millis;
 }
 
-/// "v0.3", "0.3.0" and the number 0.30 become "0.3". A properties file or an environment file keeps the quotes and
+/// "v0.7", "0.7.0" and the number 0.70 become "0.7". A properties file or an environment file keeps the quotes and
 /// blanks around a value, so these are removed too.
 std::string release_series(std::string_view text) {
     constexpr std::string_view decimal = "0123456789";

@@ -12,11 +12,11 @@ namespace nebis::config {
 
 std::string lower_case(std::string_view text);
 
-/// True if the row's choices are versions such as "0.3", which YAML and JSON also write as numbers.
+/// True if the row's choices are versions such as "0.7", which YAML and JSON also write as numbers.
 bool is_version(const Row& row);
 
 /// The spelling that `assign` takes: "10s" becomes "10000" for a key in milliseconds, "1 MiB" a number of bytes, "TRUE"
-/// and "yes" become "true", a choice gets the case of the table, and "0.3.0" becomes the version "0.3". Any other text
+/// and "yes" become "true", a choice gets the case of the table, and "0.7.0" becomes the version "0.7". Any other text
 /// is returned unchanged.
 std::string standard_spelling(const Row& row, std::string_view text);
 

@@ -2,7 +2,6 @@
 #include "config/key_table.hpp"
 #include "config/value_checks.hpp"
 #include "identify/body/canonical.hpp"
-#include "identify/request_forms.hpp"
 
 /// The rows that hold for the whole instance.
 namespace nebis::config {
@@ -149,7 +148,7 @@ std::vector<Row> upkeep_rows() {
          .max = 64,
          .check = check_time_zone,
          .about = "The time zone of `scheduler-cron`: `local`, `UTC`, or an offset such as `\"+08:00\"`. `local` is "
-                  "the zone in the variable `TZ` or in /etc/localtime, and is the default with `defaults: \"0.3\"`. "
+                  "the zone in the variable `TZ` or in /etc/localtime. "
                   "Instances that share a store may use different zones."},
         {.path = "processing-timeout-millis",
          .field = [](T& t) -> Field { return &t.settings.scheduler.processing_timeout; },
@@ -211,15 +210,10 @@ std::vector<Row> upkeep_rows() {
                   "records, which docs/operate/changes.md lists."},
         {.path = "request-hash-scheme",
          .field = [](T& t) -> Field { return &t.settings.request_hash_scheme; },
-         .kind = Kind::count,
-         .min = identify::first_scheme,
-         .max = identify::received_scheme,
-         .unset = "the newest",
-         .about = "The request hash scheme for new records. Every release reads all earlier schemes. Set it only "
-                  "while an earlier release shares the records: 4 keeps the hashes that 0.7.0 gives protobuf "
-                  "messages in Java. docs/operate/upgrade-older.md has the values for 0.1.0 and 0.2.0.",
-         .too_low = "requests that only the newest scheme distinguishes count as equal",
-         .too_high = "an older release refuses retries of new records"},
+         .kind = Kind::choice,
+         .choices = {"4"},
+         .check = check_hash_scheme,
+         .about = "Has no effect. Any other value is refused; see docs/operate/upgrade.md."},
         {.path = "instance",
          .field = [](T& t) -> Field { return &t.settings.instance; },
          .kind = Kind::text,

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "config/default_changes.hpp"
 #include "config/key_table.hpp"
 #include "config/value_checks.hpp"
 
@@ -33,12 +32,9 @@ std::vector<Row> operation_rows() {
         {.path = "defaults",
          .field = [](T& t) -> Field { return choice(t.operation.defaults_version); },
          .kind = Kind::choice,
-         .choices = {defaults_names.begin(), defaults_names.end()},
+         .choices = {"0.7"},
          .check = check_defaults_version,
-         .about = "The release whose default behaviour applies. Set `\"0.7\"` in a new configuration. Each value "
-                  "includes the earlier ones, and docs/operate/upgrade.md lists what it changes. If it is not set, "
-                  "Nebis uses `\"0.2\"` and logs a "
-                  "warning at start-up. It is independent of `profile`, and any key that you set overrides it."},
+         .about = "Has no effect. Any other value is refused; see docs/operate/upgrade.md."},
         {.path = "profile",
          .field = [](T& t) -> Field { return choice(t.operation.profile); },
          .kind = Kind::choice,
@@ -161,11 +157,9 @@ std::vector<Row> operation_rows() {
         {.path = "check-previous-keys",
          .field = [](T& t) -> Field { return &t.operation.check_previous_keys; },
          .kind = Kind::flag,
-         .about = "If an earlier release or older defaults gave a request a different key, Nebis also looks for a "
-                  "record under that key and reserves it, which costs one more write. This applies to operations that "
-                  "were registered then, and to all operations with `key-rule-guard: false`. Set `false` once you will "
-                  "not roll back and the old records have expired; see docs/operate/upgrade.md. A webhook's key "
-                  "without its subscription is always checked."},
+         .about = "Only for a C program that passes a request's earlier key, caller or form: Nebis also looks for a "
+                  "record under that key and reserves it, which costs one more write. Set `false` once the old records "
+                  "have expired. The keys of earlier releases of Nebis end by themselves."},
         {.path = "compare",
          .field = [](T& t) -> Field { return choice(t.operation.compare); },
          .kind = Kind::choice,
@@ -187,7 +181,7 @@ std::vector<Row> operation_rows() {
          .choices = {"automatic", "allow", "refuse"},
          .about = "Whether a different request may use a key whose last attempt failed without any effect (FAIL). "
                   "`automatic` allows it if the key comes from a key expression or from key fields, because the client "
-                  "has no other key to use. Under `defaults: \"0.6\"`, it also allows it on an `atomic` C++ route. "
+                  "has no other key to use. It also allows it on an `atomic` C++ route. "
                   "`refuse` answers with a mismatch."},
         {.path = "raw-bodies",
          .field = [](T& t) -> Field { return &t.operation.raw_bodies; },
@@ -386,7 +380,7 @@ std::vector<Row> operation_rows() {
          .kind = Kind::text,
          .min = 1,
          .max = 1024,
-         .unset = "required from `defaults: \"0.5\"` on for a method that returns a value",
+         .unset = "required for a method that returns a value",
          .about = "Only for Spring's `database` methods: a SpEL expression that is true for a returned failure, such "
                   "as `#result.code != 200`. `none`: failures are never returned. Every other value is final. The "
                   "general setting applies to the methods whose return type it fits."},

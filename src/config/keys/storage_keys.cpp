@@ -75,8 +75,7 @@ std::vector<Row> storage_rows() {
          .kind = Kind::choice,
          .choices = {"automatic", "always", "never"},
          .about = "Whether a record has its request's method, path and request id, and a key and caller of which the "
-                  "trace id has only a digest. `automatic` stores them with `defaults: \"0.3\"`, with business fields, "
-                  "and in a gateway without `store-request`."},
+                  "trace id has only a digest. `automatic` and `always` store them."},
         {.path = "store-request",
          .field = [](T& t) -> Field { return &t.operation.store_request; },
          .kind = Kind::flag,

@@ -23,7 +23,7 @@ enum class SenderPart : char {
     accounts = 'a',
     host = 'h',
     credentials = 'c',  ///< those whose names suggest a credential, or else every unfamiliar header and every cookie
-    unfamiliar = 'u',   ///< the same, with the unfamiliar headers in any case
+    unfamiliar = 'u',   ///< the same, with the unfamiliar headers in any case; only in older records
     everything = 's',   ///< all that is not known to be harmless, and the client's address
     own_headers = 'o',  ///< covers nothing; says that the key is not one that a call within a process has inherited
 };
@@ -46,15 +46,9 @@ public:
           session_(sender_.session) {}
 
     std::vector<SenderPart> parts(KeyRule::Kind key_source, std::string_view key) const {
-        using base::Behaviours;
-        // The C API has had all of these rules since it first took a sender.
-        const auto applies = [this](base::BehaviourFlag flag) {
-            return rules_.behaviours.*flag || sender_.entry_point == Sender::EntryPoint::c_api;
-        };
         const bool known = is_caller_known();
         std::vector<SenderPart> parts;
         if (rules_.scope == Scope::tenant && known) return parts;
-        if (sender_.gets_no_response && !applies(&Behaviours::binds_void_calls_to_account)) return parts;
         if (!is_gateway()) parts.push_back(SenderPart::accounts);
         if (sender_.gets_no_response) return parts;
         if (sender_.service_call) {
@@ -62,16 +56,12 @@ public:
             if (has_credential) parts.push_back(SenderPart::credentials);
             return parts;
         }
-        if (applies(&Behaviours::binds_to_host) && !is_gateway()) parts.push_back(SenderPart::host);
+        if (!is_gateway()) parts.push_back(SenderPart::host);
         if (known) return parts;
-        const bool compares_whole_sender = applies(&Behaviours::compares_whole_sender);
-        if (compares_whole_sender && !is_chosen_by_client(key_source, key)) {
+        if (!is_chosen_by_client(key_source, key))
             parts.push_back(SenderPart::everything);
-        } else if (!compares_whole_sender && key_source == KeyRule::Kind::all_parameters) {
-            parts.push_back(SenderPart::unfamiliar);
-        } else if (sender_.lacks_named_credential || (applies(&Behaviours::binds_to_credentials) && !is_gateway())) {
+        else if (sender_.lacks_named_credential || !is_gateway())
             parts.push_back(SenderPart::credentials);
-        }
         return parts;
     }
 
@@ -118,6 +108,15 @@ public:
         }
     }
 
+    bool is_caller_known() const {
+        if (is_gateway()) return false;
+        if (rules_.scope == Scope::tenant) return !tenant().empty();
+        // A C++ session returns such a number for a guest. It stays in the key, so that earlier records are found.
+        if (sender_.entry_point == Sender::EntryPoint::http_library && (principal() == "0" || principal() == "-1"))
+            return false;
+        return !principal().empty() || (!rules_.scope_header.empty() && !header(rules_.scope_header).empty());
+    }
+
 private:
     bool is_gateway() const { return sender_.entry_point == Sender::EntryPoint::gateway; }
     std::string_view principal() const { return sender_.principal ? *sender_.principal : request_.principal; }
@@ -133,15 +132,6 @@ private:
         const auto found = std::ranges::find_if(
             headers_, [&](const Header& one) { return base::equal_ignoring_case(one.name, name); });
         return found == headers_.end() ? std::string_view() : base::trim(found->value);
-    }
-
-    bool is_caller_known() const {
-        if (is_gateway()) return false;
-        if (rules_.scope == Scope::tenant) return !tenant().empty();
-        // A C++ session returns such a number for a guest. It stays in the key, so that earlier records are found.
-        if (sender_.entry_point == Sender::EntryPoint::http_library && (principal() == "0" || principal() == "-1"))
-            return false;
-        return !principal().empty() || (!rules_.scope_header.empty() && !header(rules_.scope_header).empty());
     }
 
     /// An expression may copy the key from a header. A short value could equal a header by chance.
@@ -340,6 +330,25 @@ bool may_receive(const Response& stored, const Request& request, const SharingRu
     // The claim of an earlier release does not say who sent the first request.
     if (resolved && owner.personal) return false;
     return !first || owner.digest.empty() || base::constant_time_equal(first->value, owner.digest);
+}
+
+bool is_bound_to_nobody(const Response& stored, const Request& request, const SharingRules& rules,
+                        std::span<const std::string> identifying) {
+    if (request.sender->entry_point != Sender::EntryPoint::http_library || rules.scope == Scope::shared) return false;
+    bool is_bound = !request.binding.empty();
+    for_each_part(stored, [&](SenderPart part, std::string_view digest) {
+        is_bound = is_bound || (part == SenderPart::accounts ? !digest.empty() : part != SenderPart::host);
+    });
+    if (is_bound || SenderFields(request, rules).is_caller_known()) return false;
+    return std::ranges::none_of(request.headers, [&](const Header& header) {
+        const FieldRole role = role_of(header.name);
+        const bool names_caller =
+            base::holds_credentials(header) || role == FieldRole::account || role == FieldRole::credential;
+        return names_caller && std::ranges::any_of(identifying, [&](const std::string& text) {
+                   return std::search(text.begin(), text.end(), header.name.begin(), header.name.end(),
+                                      [](char a, char b) { return base::lower(a) == base::lower(b); }) != text.end();
+               });
+    });
 }
 
 std::vector<FieldDifference> differences_from(const Response& stored, const Request& request,

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "base/defaults/behaviours.hpp"
 #include "identify/senders/field_marks.hpp"
 #include "nebis/answer.hpp"
 #include "nebis/policy.hpp"
@@ -19,15 +18,14 @@
 /// each stored part, whatever its own settings and key source are. None of this is in the key, so a value that changes
 /// between tries refuses a request and never runs it twice.
 ///
-/// A second header of that name has the marks of the fields (field_marks.hpp). Release 0.4.0 reads only the first, and
-/// removes both. The claim stores these headers too, for a response that an operator or a resolver gives later.
+/// A second header of that name has the marks of the fields (field_marks.hpp). The claim stores
+/// these headers too, for a response that an operator or a resolver gives later.
 namespace nebis::identify {
 
 struct SharingRules {
     std::string_view operation;
     Scope scope = Scope::caller;
     std::string_view scope_header = {};
-    base::Behaviours behaviours = {};
     std::span<const std::string> unbound = {};  ///< `http.unbound-names`
 };
 
@@ -46,6 +44,10 @@ bool is_keyed_by_own_headers(const Response& stored);
 
 /// Returns whether a request that has a sender may get this stored response.
 bool may_receive(const Response& stored, const Request& request, const SharingRules& rules);
+/// True if the request comes to a C++ server without a caller, and nothing tells whether this response is its own.
+/// Older rules stored such responses. `identifying` has the key rule's text and the names of the hashed headers.
+bool is_bound_to_nobody(const Response& stored, const Request& request, const SharingRules& rules,
+                        std::span<const std::string> identifying);
 /// For the log: the fields in which the request differs from the first. Empty if the response does not tell.
 std::vector<FieldDifference> differences_from(const Response& stored, const Request& request,
                                               const SharingRules& rules);

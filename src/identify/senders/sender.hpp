@@ -15,8 +15,8 @@ struct Sender {
     enum class EntryPoint : std::uint8_t {
         http_library,
         gateway,  ///< its request hash binds accounts, hosts and credentials, and its caller check knows no user
-        c_api,    ///< no release had senders there, so the rules of `defaults: "0.4"` always apply
-        spring,   ///< shares its records with the starter of release 0.3.0, and knows the servlet session
+        c_api,
+        spring,  ///< shares its records with the starter of release 0.3.0, and knows the servlet session
     };
 
     EntryPoint entry_point = EntryPoint::http_library;

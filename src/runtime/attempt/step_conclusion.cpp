@@ -72,12 +72,10 @@ StepRun::Conclusion StepRun::conclude_by_rules(const std::exception_ptr& thrown,
     using enum protocol::RequestEnding::Kind;
     FailureDescription failure = thrown ? describe_failure(settings_, thrown) : FailureDescription();
     Classification listed = thrown ? classify(settings_, thrown) : Classification{RecordStatus::success, {}};
-    const std::string type = failure.type.empty() ? "-" : failure.type;
     const protocol::ExitFacts exit{.threw = thrown != nullptr,
                                    .is_final = is_terminal(listed.status),
                                    .is_rejection = failure.is_rejection,
                                    .is_temporary = failure.is_temporary,
-                                   .repeats = journal_.last_exception == type,
                                    .source = thrown ? source_of(thrown, failure) : std::nullopt};
     std::vector<protocol::StepFacts> steps = step_facts();
     for (std::size_t i = 0; i < steps.size(); ++i) steps[i].lost_its_type = has_lost_its_type(i, failure);
@@ -85,7 +83,6 @@ StepRun::Conclusion StepRun::conclude_by_rules(const std::exception_ptr& thrown,
     protocol::RequestFacts facts = request_facts();
     facts.fails = returned_failure || listed.status != RecordStatus::success;
     const protocol::RequestEnding ending = protocol::judge_exit(facts, steps, exit);
-    if (ending.remember) journal_.last_exception = type;
     if (ending.ends() || ending.obstacle) note_action();
     switch (ending.kind) {
         case unfinished: return {{RecordStatus::unknown, {}}, enforce(ending.obstacle)};
@@ -94,12 +91,6 @@ StepRun::Conclusion StepRun::conclude_by_rules(const std::exception_ptr& thrown,
         case refusal_of_step:
             if (exit.source && !failure.own_types.empty()) failure = called_[*exit.source].ending.failure;
             return {{RecordStatus::rejected, std::move(failure.refusal)}};
-        case repeated_exception:
-            if (!protocol::standing_effects(steps).empty())
-                tracking_.report_unenforced(
-                    &base::Behaviours::tracks_standing_effects,
-                    "an exception has ended it by repeating, and no step has declared to undo its effects");
-            break;
         case undone:
             // The exception may be Nebis's own, which would send the caller to an operator.
             if (!journal_.stop_reason.empty())
@@ -113,7 +104,8 @@ StepRun::Conclusion StepRun::conclude_by_rules(const std::exception_ptr& thrown,
     return {refusal_after_failure(std::move(failure), request)};
 }
 
-Classification StepRun::classify_by_earlier_rules(const std::exception_ptr& thrown) const {
+Classification StepRun::classify_without_record(const std::exception_ptr& thrown) const {
+    if (!thrown) return {RecordStatus::success, {}};
     Classification listed = classify(settings_, thrown);
     // A broad list of final exceptions also covers the error of a step that waits for its store or for an operator.
     const bool waits = !journal_.stop_reason.empty() || std::ranges::any_of(called_, [](const Called& called) {
@@ -123,31 +115,21 @@ Classification StepRun::classify_by_earlier_rules(const std::exception_ptr& thro
     for (const Called& called : called_)
         if (called.ending.seen == Seen::refusal && called.ending.thrown == thrown)
             return {RecordStatus::rejected, called.ending.failure.refusal};
-    return {};
-}
-
-StepRun::Conclusion StepRun::conclude_by_earlier_rules(const std::exception_ptr& thrown) {
-    Classification result = thrown ? classify_by_earlier_rules(thrown) : Classification{RecordStatus::success, {}};
-    if (!is_terminal(result.status))
-        return {{protocol::may_have_effects(request_facts(), step_facts()) ? RecordStatus::unknown : RecordStatus::fail,
-                 {}}};
-    note_action();
-    return {std::move(result), enforce(protocol::judge_end(request_facts(), step_facts()))};
+    return {protocol::may_have_effects(request_facts(), step_facts()) ? RecordStatus::unknown : RecordStatus::fail, {}};
 }
 
 StepRun::Conclusion StepRun::conclude(const std::exception_ptr& thrown, bool returned_failure, const Request* request) {
     if (thrown || returned_failure) declare_all();
     const std::lock_guard lock(mutex_);
     closed_ = true;
-    Conclusion conclusion =
-        enforces() ? conclude_by_rules(thrown, returned_failure, request) : conclude_by_earlier_rules(thrown);
+    Conclusion conclusion = has_record() ? conclude_by_rules(thrown, returned_failure, request)
+                                         : Conclusion{classify_without_record(thrown)};
     const RecordStatus status = conclusion.result.status;
     if (!is_terminal(status)) {
         const auto last = std::ranges::max_element(called_, {}, &Called::changed_at);
         if (last != called_.end() && last->ending.value_missing && journal_.stop_reason.empty())
             journal_.stop_reason = missing_value_of(static_cast<std::size_t>(last - called_.begin()));
-    } else if ((status == RecordStatus::rejected || returned_failure) && enforces() &&
-               settings_.behaviours().tracks_standing_effects) {
+    } else if ((status == RecordStatus::rejected || returned_failure) && has_record()) {
         standing_.clear();
         for (const std::size_t index : protocol::standing_effects(step_facts()))
             standing_.push_back(journal_.entries[index]);
@@ -202,7 +184,7 @@ Error StepRun::unfinished_error() const {
 
 std::optional<Response> StepRun::journal_response() const {
     const std::lock_guard lock(mutex_);
-    if (!tracking_.write) return std::nullopt;
+    if (!has_record()) return std::nullopt;
     return payload::journal_response(journal_);
 }
 

@@ -83,8 +83,7 @@ protocol::RequestFacts StepRun::request_facts() const {
             .abandoned = tracking_.abandoned,
             .may_resume = tracking_.may_resume,
             .undoing = journal_.undoing,
-            .callback_undoes = callback_undoes_,
-            .ends_by_repeat = !settings_.behaviours().tracks_standing_effects};
+            .callback_undoes = callback_undoes_};
 }
 
 // ---- obstacles
@@ -134,11 +133,6 @@ std::optional<Error> StepRun::enforce(const protocol::StepVerdict& obstacle, std
     using enum protocol::StepObstacle::Kind;
     if (!obstacle) return std::nullopt;
     const std::string why = describe(*obstacle, next);
-    if (!enforces()) {
-        if (const auto report = std::exchange(tracking_.report_unenforced, nullptr))  // once in an attempt
-            report(&base::Behaviours::enforces_step_rules, why);
-        return std::nullopt;
-    }
     if (!obstacle->stops())
         return Error(ErrorKind::unavailable, why, {},
                      obstacle->kind == running ? "wait for it; steps that run in parallel need the kind `independent`"

@@ -8,8 +8,6 @@ namespace nebis::runtime {
 namespace {
 
 constexpr std::size_t max_step_calls = 10'000;
-/// Each start rewrites the journal. Under earlier defaults, a longer request goes on without one and keeps its speed.
-constexpr std::size_t max_unenforced_entries = 1'000;
 constexpr std::size_t max_failure_bytes = std::size_t{16} * 1024;
 
 }  // namespace
@@ -68,21 +66,20 @@ std::optional<Error> StepRun::check_repeat(std::size_t index, const std::string&
     const Seen seen = called_[index].ending.seen;
     if (seen == Seen::nothing) return std::nullopt;
     const bool has_failed = seen == Seen::failure || seen == Seen::unknown || seen == Seen::not_started;
-    const bool is_same_call = stored_.enforced ? arguments == called_[index].arguments : !entry.item.empty();
-    const bool replays_refusal = seen == Seen::refusal && enforces();
-    if ((has_failed || replays_refusal) && is_same_call) return std::nullopt;
+    const bool replays_refusal = seen == Seen::refusal && has_record();
+    if ((has_failed || replays_refusal) && arguments == called_[index].arguments) return std::nullopt;
     return misuse(entry.name, entry.item.empty() ? "was called twice in one request" : "was called twice for one item",
                   "give each call of a loop its own item, and the tries of one call the same item and arguments",
                   "step-repeated");
 }
 
 std::optional<Error> StepRun::check_attempt() {
-    return enforces() ? enforce(protocol::judge_attempt(request_facts())) : std::nullopt;
+    return has_record() ? enforce(protocol::judge_attempt(request_facts())) : std::nullopt;
 }
 
 std::optional<Error> StepRun::check_call(std::size_t index) {
     if (auto error = check_attempt()) return error;
-    if (!tracking_.write || !journal_.complete || protocol::repeats_earlier_call(facts_of(index))) return std::nullopt;
+    if (!has_record() || !journal_.complete || protocol::repeats_earlier_call(facts_of(index))) return std::nullopt;
     return enforce(protocol::judge_call(request_facts(), step_facts(), index), index);
 }
 
@@ -150,17 +147,15 @@ Result<void> StepRun::note_start(std::size_t index) {
     if (auto error = check_attempt()) return *std::move(error);
     Entry& entry = journal_.entries[index];
     protocol::StepStart start;
-    if (tracking_.write && journal_.complete) start = protocol::judge_start(request_facts(), step_facts(), index);
+    if (has_record() && journal_.complete) start = protocol::judge_start(request_facts(), step_facts(), index);
     if (auto error = enforce(start.obstacle, index)) return *std::move(error);
-    if (enforces()) fix_path_to(index, start);
+    if (has_record()) fix_path_to(index, start);
     entry.arguments = called_[index].arguments;
     entry.state = State::started;
     entry.wrote_nothing = entry.may_be_skipped = false;
     entry.returned = protocol::Returned::success;
-    if (entry.kind != StepKind::optional) journal_.last_exception.clear();
     if (callback_undoes_ && entry.kind != StepKind::lookup) journal_.undoing = true;
-    must_write_ = must_write_ || (tracking_.write && journal_.complete);
-    if (!stored_.enforced && called_.size() > max_unenforced_entries) journal_.complete = false;
+    must_write_ = must_write_ || (has_record() && journal_.complete);
     return {};
 }
 
@@ -193,7 +188,7 @@ void StepRun::leave(Id id, Ending ending) {
     Called& called = called_[id - 1];
     // An earlier attempt may have claimed the step, and died before it wrote the journal.
     const bool was_never_started = entry.state == State::not_started || entry.state == State::failed;
-    if (was_never_started && ending.seen != Seen::not_started && enforces())
+    if (was_never_started && ending.seen != Seen::not_started && has_record())
         fix_path_to(id - 1, protocol::judge_start(request_facts(), step_facts(), id - 1));
     const bool had_result = entry.state == State::finished || entry.state == State::refused;
     if (ending.seen == Seen::not_started)

@@ -94,7 +94,6 @@ public:
         std::function<std::shared_ptr<const config::OperationSettings>(const std::string& name)> find_step;
         /// Writes the journal to the request's record. It blocks, and never throws.
         std::function<Result<void>(Response journal)> write;
-        std::function<void(base::BehaviourFlag rule, const std::string& what)> report_unenforced;
     };
 
     struct Conclusion {
@@ -202,16 +201,14 @@ private:
     static Error stopped_error(const std::string& why);
     /// Without `next`, the obstacle is in the way of the request's end.
     std::string describe(const protocol::StepObstacle& obstacle, std::optional<std::size_t> next) const;
-    /// Under earlier defaults, it only reports the obstacle and returns nothing.
     std::optional<Error> enforce(const protocol::StepVerdict& obstacle, std::optional<std::size_t> next = {});
 
     // ---- step_conclusion.cpp
     std::optional<std::size_t> source_of(const std::exception_ptr& thrown, const FailureDescription& failure) const;
-    Classification classify_by_earlier_rules(const std::exception_ptr& thrown) const;
-    Conclusion conclude_by_earlier_rules(const std::exception_ptr& thrown);
+    Classification classify_without_record(const std::exception_ptr& thrown) const;
     Conclusion conclude_by_rules(const std::exception_ptr& thrown, bool returned_failure, const Request* request);
     bool has_lost_its_type(std::size_t index, const FailureDescription& thrown) const;
-    bool enforces() const noexcept { return stored_.enforced && tracking_.write; }
+    bool has_record() const noexcept { return tracking_.write != nullptr; }
     payload::StepMark worst_mark() const;
 
     const config::OperationSettings& settings_;

@@ -97,7 +97,6 @@ Admission admit(EngineContext& engine, OperationState& operation, const Request&
         operation.metrics.answered(answer);
         admission.answer = std::move(answer);
     };
-    if (!operation.settings.defaults_chosen) engine.defaults_notice.flush(*engine.telemetry->log);
     if (engine.drain.closed() && !request.step) {
         refuse(Error(ErrorKind::unavailable, "the engine is shutting down").with_code("unavailable"),
                Outcome::unavailable);

@@ -229,8 +229,7 @@ AtomicReport Call::transact(const Action& action) {
     claim.unprotected = action.unprotected;
     claim.version = action.version;
     if (claim.inside) claim.begin = begin_request(action);
-    if (!claim.unprotected && ctx_.rules().on_unknown != OnUnknown::retry &&
-        ctx_.settings().behaviours().holds_effects_outside_transaction)
+    if (!claim.unprotected && ctx_.rules().on_unknown != OnUnknown::retry)
         claim.holds_key = [this](const std::exception_ptr& failure) {
             return !ctx_.has_died() && result_.set_exception(failure, runner_.started()) == RecordStatus::unknown;
         };
@@ -243,7 +242,6 @@ AtomicReport Call::transact(const Action& action) {
 protocol::Event Call::atomic_ended(AtomicReport report) {
     Event event = make_event(Event::Kind::atomic_ended);
     event.report = report.kind;
-    const bool left_transaction = report.error && report.error->code() == "transaction-ended";
     if (report.error) answers_.set_error(*std::move(report.error));
     switch (report.kind) {
         case AtomicReport::Kind::committed:
@@ -267,10 +265,8 @@ protocol::Event Call::atomic_ended(AtomicReport report) {
                 event.result = result_.set_exception(std::move(report.failure), runner_.started());
                 // Nothing was committed, even if a classifier reports success.
                 if (event.result == RecordStatus::success) event.result = RecordStatus::fail;
-                if (report.hold_mark.empty() && ctx_.settings().behaviours().holds_effects_outside_transaction)
-                    report.hold_mark = store_mark();
-                const bool may_hold = left_transaction || ctx_.settings().behaviours().holds_unknown_after_rollback;
-                if (event.result == RecordStatus::unknown && may_hold && ctx_.rules().on_unknown != OnUnknown::retry)
+                if (report.hold_mark.empty()) report.hold_mark = store_mark();
+                if (event.result == RecordStatus::unknown && ctx_.rules().on_unknown != OnUnknown::retry)
                     result_.hold_key(report.hold_mark);
                 result_.check_size(Overflow::tombstone);
                 runner_.count_duration(event.result);

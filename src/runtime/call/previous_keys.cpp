@@ -132,6 +132,7 @@ KeyReservation::Step KeyReservation::use_or_skip(const std::optional<Record>& re
 }
 
 KeyReservation::Step KeyReservation::adopt(const RequestHash& hash) {
+    if (keys_[next_].name == nullptr) ctx_.operation->old_keys.note_use();
     ctx_.execution.key = keys_[next_].identity.key;
     ctx_.execution.trace_id = keys_[next_].identity.trace_id;
     ctx_.trace_hash = base::HashedKey(ctx_.execution.trace_id).hash;

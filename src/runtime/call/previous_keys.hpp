@@ -21,11 +21,11 @@ protected:
     ~ReservationSink() = default;
 };
 
-/// Keeps keys valid across an upgrade. Release 0.1.0 gives some requests a different key than this release does. Before
-/// such a request begins, it inserts a MARKED record under that previous key:
+/// Keeps keys valid across an upgrade. An earlier release may give a request a different key than this release does.
+/// Before such a request begins, it inserts a MARKED record under that previous key:
 ///
 /// - If the request has a record there, the insert finds it, and the call continues under the previous key.
-/// - Otherwise the mark reserves the key. An instance of 0.1.0 that gets the retry cannot read the mark's hash scheme,
+/// - Otherwise the mark reserves the key. An older instance that gets the retry cannot read the mark's hash scheme,
 ///   so it answers "try again later" and does not run the request.
 ///
 /// One insert decides between the two, so there is no race with an older instance.
@@ -47,7 +47,9 @@ private:
 
     template <class First>
     void advance(const First& first);
-    bool reads_next() const noexcept { return keys_[next_].name != nullptr || needs_whole_record_; }
+    bool reads_next() const noexcept {
+        return keys_[next_].name != nullptr || keys_[next_].is_only_read || needs_whole_record_;
+    }
     Step send();
     Step submit(const std::shared_ptr<StoreJob>& job);
     Step pause();

@@ -18,7 +18,6 @@ identify::SharingRules sharing_rules(const EngineContext& engine, const Operatio
     return {.operation = settings.operation,
             .scope = settings.scope,
             .scope_header = settings.scope_header,
-            .behaviours = settings.behaviours(),
             .unbound = engine.settings.http.unbound_names};
 }
 
@@ -77,6 +76,14 @@ bool is_of_other_origin(const Request& request, const Response& stored) {
     return std::ranges::count(request.forms->origin->earlier_names, std::string()) == 0;
 }
 
+bool is_old_unbound_response(const EngineContext& engine, const OperationState& operation, const Request& request,
+                             const Response& stored) {
+    if (!request.sender || !operation.uses_old_keys()) return false;
+    std::vector<std::string> identifying = operation.settings.hash_headers;
+    identifying.push_back(operation.settings.key.text());
+    return identify::is_bound_to_nobody(stored, request, sharing_rules(engine, operation), identifying);
+}
+
 }  // namespace
 
 std::vector<Header> binding_for(const EngineContext& engine, OperationState& operation, const Request& request,
@@ -108,7 +115,11 @@ void check_sender(EngineContext& engine, OperationState& operation, const Reques
         return;
     }
     try {
-        if (is_for_sender(engine, operation, request, answer.response)) return;
+        if (is_for_sender(engine, operation, request, answer.response)) {
+            if (is_old_unbound_response(engine, operation, request, answer.response))
+                answer.response = {.status = answer.response.status, .tombstone = true};
+            return;
+        }
         log_other_sender(engine, operation, request, answer);
         Answer refusal;
         refusal.message = other_sender_message(request);

@@ -13,7 +13,6 @@
 #include "runtime/admission/key_filter.hpp"
 #include "runtime/attempt/call_probe.hpp"
 #include "runtime/attempt/lease_renewer.hpp"
-#include "runtime/context/defaults_notice.hpp"
 #include "runtime/duplicates/local_cache.hpp"
 #include "runtime/duplicates/single_flight.hpp"
 #include "telemetry/telemetry.hpp"
@@ -111,7 +110,6 @@ struct EngineContext {
     std::atomic<std::int64_t> attempts{0};  ///< handlers that are running
     DrainLatch drain;
     ProbeSlot probe;
-    DefaultsNotice defaults_notice{settings};
     /// Set at start-up. Returns the registered operation of that name, or null.
     std::function<std::shared_ptr<OperationState>(std::string_view name)> find_operation;
     /// Reads and writes journals for the calls that must not block.

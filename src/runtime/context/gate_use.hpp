@@ -15,8 +15,7 @@ inline payload::GateUse gate_use(const config::OperationSettings& settings, cons
     // A committed claim keeps duplicates away from a transaction as well as a lock does.
     if (settings.mode == Mode::atomic && settings.claim != Claim::inside) return without_lock;
     // So it does if every commit needs a write mark, which only the record's owner can set.
-    const bool is_fenced_by_marks =
-        settings.mode == Mode::execute && settings.marks_writes && settings.behaviours().skips_redis_for_marked_writes;
+    const bool is_fenced_by_marks = settings.mode == Mode::execute && settings.marks_writes;
     return is_fenced_by_marks && without_lock == payload::GateUse::nothing ? without_lock
                                                                            : payload::GateUse::lock_and_cache;
 }

@@ -15,6 +15,7 @@
 #include "runtime/context/abandoned_runner.hpp"
 #include "runtime/context/arrival.hpp"
 #include "runtime/context/declared_values.hpp"
+#include "runtime/context/old_keys.hpp"
 #include "runtime/context/shard_map.hpp"
 #include "telemetry/log_limit.hpp"
 #include "telemetry/metrics.hpp"
@@ -58,6 +59,12 @@ public:
     /// Set at registration, unless the scope is public: the stored names that have rows from an adopted table.
     std::vector<std::string> adopted_names;
     Arrival arrival;  ///< set at registration, with only those moves whose records are looked up
+    OldKeys old_keys;
+
+    /// False if no record can be under a key of an earlier release. The review knows only the operation's own name.
+    bool uses_old_keys() const noexcept {
+        return old_keys.may_have_records() || !previous_names.empty() || !adopted_names.empty();
+    }
 
     /// Returns whether a test has asked for this fault of a step, and removes it.
     bool take_fault(fakes::StepFault fault) noexcept {

@@ -62,9 +62,30 @@ void add_earlier_names(std::vector<PreviousKey>& keys, const OperationState& ope
         }
         const std::string& origin = request.forms->origin->earlier_names[i];
         add_key_under(keys, earlier, with_origin_name(request, origin));
-        if (!origin.empty() && operation.settings.check_previous_keys)
-            add_key_under(keys, earlier, with_origin_name(request, {}), true);
+        if (!origin.empty()) add_key_under(keys, earlier, with_origin_name(request, {}), true);
     }
+}
+
+/// A C program's own earlier keys end when it says so, and those of Nebis when their records have expired.
+bool uses_earlier_forms(const OperationState& operation, const Request& request) {
+    const bool are_of_program = request.forms && request.forms->are_of_program;
+    return are_of_program ? operation.settings.check_previous_keys : operation.uses_old_keys();
+}
+
+void add_older_forms(std::vector<PreviousKey>& keys, const OperationState& operation, const Request& request,
+                     const identify::Identification& identification, const identify::Identity& current) {
+    if (operation.identifier.rules().has_older_forms) {
+        for (identify::Identity& identity : identification.previous_identities(current))
+            keys.push_back({std::move(identity), nullptr});
+        return;
+    }
+    // An instance with lowered `defaults` may have used the content. That key is reserved only if one has, because a
+    // direct call of the method has it too.
+    if (!request.forms || request.forms->are_of_program) return;
+    auto content = identification.content_identity(current);
+    if (!content) return;
+    if (keys.empty()) keys.push_back({current, &operation.identifier});
+    keys.push_back({.identity = *std::move(content), .is_only_read = !operation.old_keys.has_content_keys()});
 }
 
 /// A visitor's own records come first. Then it reserves the key that release 0.4.0 gives all anonymous visitors.
@@ -75,10 +96,9 @@ std::vector<PreviousKey> previous_keys_of_visitor(const OperationState& operatio
     const Request anyone = identify::without_visitor(request);
     identify::Identification identification(operation.identifier, anyone);
     auto shared = identification.key();
-    if (!shared || !operation.settings.check_previous_keys) return keys;
+    if (!shared || !uses_earlier_forms(operation, request)) return keys;
     add_earlier_names(keys, operation, anyone);
-    for (identify::Identity& identity : identification.previous_identities(*shared))
-        keys.push_back({std::move(identity), nullptr});
+    add_older_forms(keys, operation, anyone, identification, *shared);
     keys.push_back({*std::move(shared), nullptr});
     return keys;
 }
@@ -121,7 +141,7 @@ std::optional<Request> with_retired_key(const OperationState& operation, const R
 /// a call for those accounts still has it.
 void add_inherited_key(std::vector<PreviousKey>& keys, const OperationState& operation, const Request& request,
                        const identify::Identity& current) {
-    if (!request.sender || !request.sender->inherited_tenant || !operation.settings.check_previous_keys) return;
+    if (!request.sender || !request.sender->inherited_tenant || !operation.uses_old_keys()) return;
     Request older = request;
     older.tenant = *request.sender->inherited_tenant;
     auto identity = identify::Identification(operation.identifier, older).key();
@@ -149,19 +169,19 @@ std::vector<PreviousKey> previous_keys_of_changed_key(const OperationState& oper
 std::vector<PreviousKey> keys_of_earlier_releases(const OperationState& operation, const Request& request,
                                                   const identify::Identification& identification,
                                                   const identify::Identity& current) {
+    const bool checks = uses_earlier_forms(operation, request);
+    if (!checks && !operation.uses_old_keys()) return {};
     if (!identify::visitor_of(request).empty() && !(request.forms && request.forms->received_is_new))
         return previous_keys_of_visitor(operation, request, current);
-    const bool checks = operation.settings.check_previous_keys;
     if (const auto older = checks ? with_retired_key(operation, request, current) : std::nullopt)
         return previous_keys_of_changed_key(operation, request, *older, current);
     std::vector<PreviousKey> keys;
     // The request's own record comes first, because an earlier name may still be in use for other requests.
-    const bool had_shared_key = identify::has_further_origin(request) && operation.settings.check_previous_keys;
+    const bool had_shared_key = identify::has_further_origin(request) && operation.uses_old_keys();
     if (!operation.previous_names.empty() || had_shared_key) keys.push_back({current, &operation.identifier});
     if (had_shared_key) add_key_under(keys, operation.identifier, with_origin_name(request, {}), true);
     add_earlier_names(keys, operation, request);
-    for (identify::Identity& identity : identification.previous_identities(current))
-        keys.push_back({std::move(identity), nullptr});
+    if (checks) add_older_forms(keys, operation, request, identification, current);
     return keys;
 }
 
@@ -178,7 +198,8 @@ bool PreviousKey::is_blocked_by(const Record& record) const noexcept {
 
 std::optional<RequestHash> PreviousKey::hash_for(const OperationState& operation, const Request& request,
                                                  const Record& record) const {
-    if (is_adopted) return std::nullopt;
+    const bool expired = is_final(record.status) && record.expire_time <= record.now;
+    if (is_adopted || (is_only_read && expired)) return std::nullopt;
     if (is_retired) {
         if (record.request_hash == identify::reserved_key_hash) return std::nullopt;
         const auto hash = operation.identifier.hash_like(request, record.request_hash);
@@ -192,7 +213,6 @@ std::optional<RequestHash> PreviousKey::hash_for(const OperationState& operation
         belongs_to_first_origin(record))
         return std::nullopt;
     if (!name) return operation.identifier.hash_under_previous_key(request, record);
-    const bool expired = is_final(record.status) && record.expire_time <= record.now;
     if (expired || record.request_hash == identify::reserved_key_hash) return std::nullopt;
     if (is_inherited) {
         const auto own = name->hash_like(request, record.request_hash);

@@ -68,8 +68,6 @@ Result<AbandonedWatch> runtime::watch_abandoned(const Operation& operation, Aban
                      hint);
     };
     if (state.settings.steps.empty()) return refuse("it has no steps", "list its steps, or give it a resolver");
-    if (!state.settings.behaviours().enforces_step_rules)
-        return refuse("its retries are not checked", "set `defaults: 0.5` or later for it");
     if (!state.abandoned.open(std::move(run))) return refuse("it has one", "register only one");
     state.note_is_outdated = true;
     return AbandonedWatch({operation.state(), &state.abandoned});

@@ -70,23 +70,13 @@ bool may_have_adopted_rows(AdminClient& admin, const std::string& name) {
     return false;
 }
 
-/// Release 0.2.0 started with any configuration that does not name its service.
-bool refuses_hiding(const config::OperationSettings& settings, bool reload) {
-    return reload || settings.behaviours().refuses_hidden_records || !settings.service.empty();
-}
-
 }  // namespace
 
-Result<void> check_unreadable_notes(const Error& error, const config::OperationSettings& settings, bool reload,
-                                    std::vector<std::string>& warnings) {
+Result<void> check_unreadable_notes(const Error& error) {
     if (lacks_admin_tables(error)) return {};
     const std::string problem =
         "the notes about earlier configurations cannot be read, so a renamed route or a moved "
         "table could run retries again";
-    if (is_denied(error) && !refuses_hiding(settings, reload)) {
-        warnings.push_back(problem + ": " + error.text());
-        return {};
-    }
     return Error(error.kind(), problem + ": " + error.message(), error.detail(), error.hint()).with_code(error.code());
 }
 
@@ -107,7 +97,7 @@ Result<void> EarlierRecords::read_places() {
     if (!guarded_ || here_.table_id.empty()) return {};
     auto places = retry_at_startup(*context_.telemetry->log, here_.table.data_source, start_deadline(context_),
                                    [&] { return PlaceNote::read(notes_, in_.settings.operation); });
-    if (!places) return check_unreadable_notes(places.error(), in_.settings, in_.reload, warnings_);
+    if (!places) return check_unreadable_notes(places.error());
     has_notes_ = true;
     for (PlaceNote& place : *places) {
         if (place.service == here_.service && place.table_id == here_.table_id)
@@ -392,7 +382,7 @@ Result<void> EarlierRecords::refuse_unless_accepted(const Location& location) {
                               "the records of '" + config::stored_name(location.operation, location.service) + "' in " +
                                   location.table.data_source + "/" + location.table.table +
                                   (location.unprefixed ? " without a key prefix" : "") + " no longer answer"};
-    return refuse_unless_accepted(change, location.remedy, refuses_hiding(settings, in_.reload));
+    return refuse_unless_accepted(change, location.remedy);
 }
 
 /// `atomic` and `hooked` take an unfinished record for a rollback, which is wrong for one that `execute` has left.
@@ -401,7 +391,7 @@ Result<void> EarlierRecords::check_mode() {
     if (settings.mode != Mode::atomic && settings.mode != Mode::hooked) return {};
     const std::string name = config::stored_name(settings);
     const auto text = notes_.text(operation_topic, name);
-    if (!text) return check_unreadable_notes(text.error(), settings, in_.reload, warnings_);
+    if (!text) return check_unreadable_notes(text.error());
     const auto earlier = OperationNote::read({{}, name, *text}).info;
     if (earlier.mode != "execute" || earlier.on_unknown == "retry") return {};
     const auto held = has_unknown_outcome(*in_.first_table.admin, name);
@@ -410,12 +400,10 @@ Result<void> EarlierRecords::check_mode() {
     const HidingChange change{
         base::to_hex(base::sha256("mode of " + name)),
         "the unknown outcomes that '" + name + "' has left in mode `execute` count as rolled back"};
-    return refuse_unless_accepted(change, "settle them first with `nebis records settle`, or set `mode: execute`",
-                                  settings.behaviours().holds_effects_outside_transaction);
+    return refuse_unless_accepted(change, "settle them first with `nebis records settle`, or set `mode: execute`");
 }
 
-Result<void> EarlierRecords::refuse_unless_accepted(const HidingChange& change, const std::string& how_to_keep,
-                                                    bool refuses) {
+Result<void> EarlierRecords::refuse_unless_accepted(const HidingChange& change, const std::string& how_to_keep) {
     const config::OperationSettings& settings = in_.settings;
     if (!settings.accept_key_rule.empty() && change.digest.starts_with(settings.accept_key_rule)) {
         (void)change.accept(notes_);
@@ -429,10 +417,6 @@ Result<void> EarlierRecords::refuse_unless_accepted(const HidingChange& change, 
 
     const std::string problem = "with this configuration, " + change.description + ", so their retries would run again";
     const std::string remedy = "to keep them, " + how_to_keep;
-    if (!refuses) {
-        warnings_.push_back(problem + "; " + remedy);
-        return {};
-    }
     (void)change.note_refusal(notes_, config::stored_name(settings));
     return Error(ErrorKind::misconfigured, "operation '" + settings.operation + "': " + problem, {},
                  remedy + "; to go on without them, run `nebis config accept '" + settings.operation +

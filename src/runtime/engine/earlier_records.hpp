@@ -11,13 +11,11 @@
 
 namespace nebis::runtime {
 
-/// Decides what follows from a failure to read the notes about earlier configurations. Only a store without admin
-/// tables has none. A missing privilege is a warning where a hidden record would be one too; anything else is an error.
-Result<void> check_unreadable_notes(const Error& error, const config::OperationSettings& settings, bool reload,
-                                    std::vector<std::string>& warnings);
+/// A failure to read the notes about earlier configurations is an error, unless the store has no admin tables.
+Result<void> check_unreadable_notes(const Error& error);
 
 /// Keeps the records that an operation's requests got under an earlier configuration from being lost from sight.
-/// Where possible they are still looked up. Otherwise the change is refused or warned about, if it hides a record that
+/// Where possible they are still looked up. Otherwise the change is refused, if it hides a record that
 /// could still answer a retry. docs/operate/changes.md lists the cases.
 class EarlierRecords {
 public:
@@ -65,8 +63,7 @@ private:
     Result<bool> has_live_records(const Location& location) const;
     Result<void> refuse_unless_accepted(const Location& location);
     Result<void> check_mode();
-    /// Only warns unless `refuses` is set.
-    Result<void> refuse_unless_accepted(const HidingChange& change, const std::string& how_to_keep, bool refuses);
+    Result<void> refuse_unless_accepted(const HidingChange& change, const std::string& how_to_keep);
 
     const EngineContext& context_;
     const Backends& backends_;

@@ -5,11 +5,9 @@
 #include "nebis/adapter_setting.hpp"
 #include "nebis/configuration.hpp"
 #include "runtime/call/call.hpp"
-#include "runtime/context/unenforced_rules.hpp"
 #include "runtime/engine/core.hpp"
 #include "runtime/engine/extension_lookup.hpp"
 #include "telemetry/consumer_metrics.hpp"
-#include "telemetry/unenforced_rules.hpp"
 
 #include <utility>
 
@@ -24,7 +22,6 @@ using runtime::Core;
 const std::string& Operation::name() const noexcept { return *state_->name; }
 OnDuplicate Operation::on_duplicate() const noexcept { return state_->settings.on_duplicate; }
 Mode Operation::mode() const noexcept { return state_->settings.mode; }
-DefaultsVersion Operation::defaults() const noexcept { return state_->settings.defaults_version; }
 bool Operation::has_response_producer() const noexcept { return state_->settings.response_producer.object != nullptr; }
 std::chrono::milliseconds Operation::retention() const noexcept { return state_->settings.retention; }
 std::size_t Operation::max_request_bytes() const noexcept { return state_->settings.max_request_bytes; }
@@ -155,7 +152,6 @@ std::string Engine::metrics() const {
     return core_->inherited() ? "# " + base::forked_error().text() + "\n" : core_->metrics();
 }
 std::vector<std::string> Engine::warnings() const { return core_->warnings(); }
-DefaultsVersion Engine::defaults() const noexcept { return core_->context()->settings.defaults.defaults_version; }
 
 std::string Engine::setting(std::string_view path) const {
     return config::setting_text(core_->context()->settings, path);
@@ -188,15 +184,6 @@ telemetry::ConsumerMetrics& telemetry::consumer_metrics(const Engine& engine, st
 
 telemetry::OperationMetrics& telemetry::metrics_of(const Operation& operation) noexcept {
     return operation.state()->metrics;
-}
-
-const base::Behaviours& base::behaviours_of(const Operation& operation) noexcept {
-    return operation.state()->settings.behaviours();
-}
-
-void telemetry::report_unenforced_rule(const Engine& engine, const Operation& operation, base::BehaviourFlag flag,
-                                       Event event) {
-    runtime::report_unenforced_rule(*engine.core()->context(), *operation.state(), flag, event);
 }
 
 telemetry::EngineLog telemetry::log_of(const Engine& engine) noexcept {

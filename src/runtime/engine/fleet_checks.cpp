@@ -47,7 +47,7 @@ Result<identify::RuleAgreement> agree_on_key_rule(const EngineContext& context,
     const bool chosen = settings.default_noise_chosen;
     const std::string name = config::stored_name(settings);
     const identify::RuleAgreement if_new = has_request_forms ? identify::rules_without_older_forms(configured)
-                                                             : identify::rules_for_new_operation(configured, chosen);
+                                                             : identify::rules_for_new_operation(configured);
     auto stored = agree(context, store, name, if_new.digest, false);
     if (!stored) return std::move(stored).error();
     identify::RuleAgreement ours = identify::rules_for_known_operation(configured, chosen, *stored);

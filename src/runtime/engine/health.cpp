@@ -32,7 +32,6 @@ Health Core::health() const {
     if (inherited()) return {.ready = false, .away = {base::forked_error().text()}};
     Health health;
     health.draining = context()->drain.closed();
-    health.defaults_warning = DefaultsNotice::text(context()->settings);
     std::set<std::string> unavailable;
     std::vector<std::shared_ptr<StoreClient>> stores;
     std::vector<std::shared_ptr<GateClient>> gates;
@@ -65,9 +64,5 @@ Health Core::health() const {
 }  // namespace runtime
 
 Health health_of(const Engine& engine) { return engine.core()->health(); }
-
-std::string defaults_warning_of(const Configuration& configuration) {
-    return runtime::DefaultsNotice::text(configuration.settings());
-}
 
 }  // namespace nebis

@@ -8,6 +8,7 @@
 #include "runtime/engine/extension_lookup.hpp"
 #include "runtime/engine/fleet_checks.hpp"
 #include "runtime/engine/startup_advice.hpp"
+#include "runtime/reporting/old_key_review.hpp"
 
 #include <algorithm>
 
@@ -55,7 +56,6 @@ Result<identify::Identifier> make_identifier(const config::Settings& global, con
     rules.strict_key_header = settings.strict_key_header;
     rules.noise = settings.noise;
     rules.default_noise = default_noise_of(settings);
-    rules.check_previous_keys = settings.check_previous_keys;
     rules.has_steps = !settings.steps.empty();
     rules.compare = settings.compare;
     rules.hash_headers = settings.hash_headers;
@@ -66,10 +66,6 @@ Result<identify::Identifier> make_identifier(const config::Settings& global, con
     rules.limits.max_bytes = settings.max_request_bytes;
     rules.limits.max_decoded_bytes = settings.max_request_bytes;
     rules.limits.raw_bodies = settings.raw_bodies;
-    rules.is_scheme_pinned = global.request_hash_scheme.has_value();
-    // Scheme 4 has the rules of scheme 3, and each request's forms say which of the two it gets.
-    if (const auto scheme = global.request_hash_scheme; scheme && *scheme < identify::current_scheme)
-        rules.hash_scheme = static_cast<std::uint8_t>(*scheme);
     rules.tokens = std::move(tokens);
     rules.retention = settings.retention;
     if (settings.key_generator) rules.key = generator("in code");
@@ -115,7 +111,6 @@ Result<std::shared_ptr<OperationState>> OperationRegistry::add(Policy policy, co
     const Arrival own;
     auto built = build(context_.settings, policy, handler, &own);
     if (!built) return built;
-    context_.defaults_notice.registered((*built)->settings, DefaultsNotice::Clock::now());
     const std::lock_guard lock(mutex_);
     operations_.emplace(policy.operation, *built);
     return built;
@@ -143,8 +138,6 @@ Result<OperationRegistry::States> OperationRegistry::replace(const config::Setti
         if (!built) return std::move(built).error();
         states[i] = *std::move(built);
     }
-    for (const auto& state : states) context_.defaults_notice.registered(state->settings, DefaultsNotice::Clock::now());
-    context_.defaults_notice.flush(*context_.telemetry->log);  // the caller has listed all of its operations
     const std::lock_guard lock(mutex_);
     for (const auto& state : states) operations_.insert_or_assign(*state->name, state);
     return states;
@@ -250,6 +243,9 @@ Result<std::shared_ptr<OperationState>> OperationRegistry::build(const config::S
                         EarlierRecords::Input{*settings, configured.rules(), shards->front(), *id, *arrival, reload});
         if (auto checked = earlier->check(); !checked) return std::move(checked).error();
     }
+    std::optional<OldKeyPeriod> old_keys;
+    if (earlier && !policy.step_of && context_.settings.key_rule_guard && notes_->client().supported())
+        old_keys = read_old_key_period(context_, *notes_, *settings, configured.rules(), *shards);
     std::vector<std::string> upgrade_warnings;
     identifier = check_key_rule(context_, *settings, *std::move(identifier), *shards->front().store, *notes_,
                                 policy.has_request_forms, upgrade_warnings);
@@ -264,6 +260,7 @@ Result<std::shared_ptr<OperationState>> OperationRegistry::build(const config::S
         state->shared_observations.emplace(observation_notes(*notes_), settings->retention, context_.telemetry,
                                            settings->operation);
     if (earlier) earlier->apply(*state, upgrade_warnings);
+    if (old_keys) review_old_keys(*state, *old_keys);
     note_partial_undo(*state);
     advise(global, *state);
     for (const std::string& warning : state->warnings)
@@ -287,8 +284,7 @@ std::optional<Error> OperationRegistry::check_beside_other_steps(const Policy& r
     const auto complaint = config::find_undeclared_undo(steps);
     if (!complaint) return std::nullopt;
     const auto running = find(request.operation);
-    const auto settings = config::resolve(context_.settings, request);
-    if (settings && settings->behaviours().counts_database_steps && !(running && running->has_run_steps))
+    if (!running || !running->has_run_steps)
         return Error(ErrorKind::misconfigured, "operation '" + request.operation + "': " + complaint->what, {},
                      complaint->hint)
             .with_code("undo-undeclared");

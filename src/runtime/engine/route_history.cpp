@@ -160,13 +160,9 @@ nebis::Result<std::vector<nebis::Operation>> nebis::detail::reload_routes(const 
     const auto notes = runtime::retry_at_startup(log, general.data_source, deadline, [&] {
         return core.notes().starting_with(runtime::routes_topic, general.service + "|", 1'000);
     });
-    std::vector<std::string> warnings;
     if (!notes && core.context()->settings.key_rule_guard && !policies.empty() &&
         routing.routes != routing.replaced_routes)
-        if (auto checked = runtime::check_unreadable_notes(notes.error(), general, false, warnings); !checked)
-            return std::move(checked).error();
-    for (const std::string& warning : warnings)
-        log.write({.level = telemetry::Level::warn, .message = "configuration", .detail = warning});
+        if (auto checked = runtime::check_unreadable_notes(notes.error()); !checked) return std::move(checked).error();
 
     runtime::RouteHistory history(core.notes(), general.service, routing, notes);
     std::vector<runtime::Arrival> arrivals;

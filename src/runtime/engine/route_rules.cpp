@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/defaults/route_rules.hpp"
+#include "base/route_rules.hpp"
 
 #include "identify/visitor.hpp"
 #include "nebis/engine.hpp"
@@ -36,13 +36,12 @@ bool should_wait_for_double_click(const Engine& engine, const Policy& policy) {
     const config::Settings& all = engine.core()->context()->settings;
     if (policy.on_duplicate || policy.on_finished || all.where.contains("duplicate-handler")) return false;
     const auto settings = config::resolve(all, policy);
-    return settings && settings->behaviours().refuses_late_window_repeats && settings->key == KeyRule() &&
-           !settings->key_generator && settings->mode != Mode::mark;
+    return settings && settings->key == KeyRule() && !settings->key_generator && settings->mode != Mode::mark;
 }
 
 Result<std::uint64_t> note_request(const Engine& engine, const Operation& operation, const Request& request) {
     const config::OperationSettings& settings = operation.state()->settings;
-    // A caller that changes its address, or reaches an instance of release 0.4.0, stays in its series.
+    // A caller that changes its address stays in its series.
     const Request noted = identify::without_visitor(request);
     const auto trace_id = engine.trace_id(operation, noted);
     if (!trace_id) return trace_id.error();

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/maintenance/eviction_retries.hpp"
 
-#include <algorithm>
 #include <utility>
 
 namespace nebis::runtime {
@@ -12,11 +11,11 @@ constexpr auto eviction_timeout = std::chrono::seconds(2);
 
 }  // namespace
 
-bool EvictionRetries::add(std::shared_ptr<GateClient> gate, std::string trace_id, std::vector<std::string> lock_names) {
+bool EvictionRetries::add(std::shared_ptr<GateClient> gate, std::string trace_id, std::string lock_name) {
     const std::lock_guard lock(mutex_);
     if (keys_.size() >= most) return false;
     if (keys_.empty()) next_ = Clock::now() + pause;
-    keys_.push_back({std::move(gate), std::move(trace_id), std::move(lock_names)});
+    keys_.push_back({std::move(gate), std::move(trace_id), std::move(lock_name)});
     return true;
 }
 
@@ -27,9 +26,7 @@ void EvictionRetries::repeat(EngineContext& context) {
         keys_.pop_front();
         lock.unlock();
         context.cache.drop(std::string_view(key.trace_id));
-        const bool dropped = std::ranges::all_of(key.lock_names, [&](const std::string& name) {
-            return key.gate->evict(name, nullptr, 0, Clock::now() + eviction_timeout).has_value();
-        });
+        const bool dropped = key.gate->evict(key.lock_name, nullptr, 0, Clock::now() + eviction_timeout).has_value();
         if (dropped)
             context.telemetry->log->write({.message = "the lock service has let go of a purged record",
                                            .key_hash = telemetry::key_hash(key.trace_id)});

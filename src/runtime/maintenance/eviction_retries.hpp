@@ -10,7 +10,6 @@
 #include <memory>
 #include <mutex>
 #include <string>
-#include <vector>
 
 namespace nebis::runtime {
 
@@ -22,7 +21,7 @@ public:
     static constexpr std::size_t most = 1'000;
 
     /// Returns false if the list is full.
-    bool add(std::shared_ptr<GateClient> gate, std::string trace_id, std::vector<std::string> lock_names);
+    bool add(std::shared_ptr<GateClient> gate, std::string trace_id, std::string lock_name);
     /// Retries the due keys until the first failure, so an unavailable lock service costs one time-out and not one for
     /// each key.
     void repeat(EngineContext& context);
@@ -33,7 +32,7 @@ private:
     struct Key {
         std::shared_ptr<GateClient> gate;
         std::string trace_id;
-        std::vector<std::string> lock_names;
+        std::string lock_name;
     };
 
     mutable std::mutex mutex_;

@@ -29,33 +29,19 @@ void log_action(const RecordTarget& target, const char* what, const Record& reco
                                          .detail = reason});
 }
 
-/// The record's names in the lock service. Instances of release 0.2.0 use the trace id, and may still be running.
-std::vector<std::string> lock_names_of(const RecordTarget& target) {
-    if (target.table_id.empty()) return {target.trace_id};
-    return {identify::make_lock_name(target.table_id, target.trace_id), target.trace_id};
+std::string lock_name_of(const RecordTarget& target) {
+    return target.table_id.empty() ? target.trace_id : identify::make_lock_name(target.table_id, target.trace_id);
 }
 
 bool retry_eviction(const RecordTarget& target, Scheduler& scheduler) {
-    return scheduler.evict_later(target.gate, target.trace_id, lock_names_of(target));
+    return scheduler.evict_later(target.gate, target.trace_id, lock_name_of(target));
 }
 
 /// Drops the cached responses. Gives the key's lock to `take`, or releases it.
 Result<void> evict_record(const RecordTarget& target, const Owner* take) {
     target.engine.cache.drop(std::string_view(target.trace_id));
     if (!target.gate) return {};
-    const Deadline deadline = admin_deadline();
-    bool first = true;
-    for (const std::string& name : lock_names_of(target)) {
-        auto evicted = target.gate->evict(name, take, target.lease.count(), deadline);
-        if (evicted) {
-            first = false;
-            continue;
-        }
-        if (first) return evicted;
-        const Error& error = evicted.error();  // the first name has been changed
-        return Error(ErrorKind::maybe_applied, error.message(), error.detail(), error.hint()).with_code(error.code());
-    }
-    return {};
+    return target.gate->evict(lock_name_of(target), take, target.lease.count(), admin_deadline());
 }
 
 Result<void> lock_key(const RecordTarget& target, Scheduler& scheduler) {

@@ -66,9 +66,8 @@ void Scheduler::add(const Shard& shard) {
     changed_.notify_all();
 }
 
-bool Scheduler::evict_later(std::shared_ptr<GateClient> gate, std::string trace_id,
-                            std::vector<std::string> lock_names) {
-    if (!evictions_.add(std::move(gate), std::move(trace_id), std::move(lock_names))) return false;
+bool Scheduler::evict_later(std::shared_ptr<GateClient> gate, std::string trace_id, std::string lock_name) {
+    if (!evictions_.add(std::move(gate), std::move(trace_id), std::move(lock_name))) return false;
     const std::lock_guard lock(mutex_);
     changed_.notify_all();
     return true;
@@ -305,7 +304,6 @@ Scheduler::Clock::time_point Scheduler::tick() {
     const std::lock_guard one_at_a_time(working_);
     evictions_.repeat(*context_);
     Clock::time_point next = std::min(evictions_.next(), Clock::now() + longest_sleep);
-    next = std::min(next, context_->defaults_notice.tick(*context_->telemetry->log, Clock::now()));
     for (const auto& table : tables) {
         if (table->recovery.due(millis_of(Clock::now()))) {
             if (in_grace(*table->store)) {

@@ -38,7 +38,7 @@ public:
 
     void add(const Shard& shard);
     /// Retries a failed eviction until it succeeds. Returns false if too many are pending.
-    bool evict_later(std::shared_ptr<GateClient> gate, std::string trace_id, std::vector<std::string> lock_names);
+    bool evict_later(std::shared_ptr<GateClient> gate, std::string trace_id, std::string lock_name);
     void run_in_background();
     void stop();
 

@@ -25,8 +25,7 @@ std::pair<config::Settings, Policy> canary_setup(const config::Settings& global)
              .key = header("Idempotency-Key"),
              .scope = Scope::shared,
              .retention = std::chrono::minutes(10),
-             .on_duplicate = OnDuplicate::wait,
-             .defaults = global.defaults.defaults_version}};
+             .on_duplicate = OnDuplicate::wait}};
 }
 
 void run_canary(const std::shared_ptr<EngineContext>& engine, const std::shared_ptr<OperationState>& operation) {

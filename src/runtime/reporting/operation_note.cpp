@@ -90,6 +90,11 @@ Note OperationNote::write() const {
     if (values != ValueForm::any) json.text("values", values == ValueForm::json ? "json" : "none");
     if (unknown_retention) json.number("unknown_retention", unknown_retention->count());
     if (!info.steps.empty()) json.array("steps", info.steps, base::json_string);
+    if (!old_keys.keys_digest.empty())
+        json.text("keys", old_keys.keys_digest)
+            .number("old_keys_before", old_keys.before)
+            .flag("old_keys_ended", old_keys.has_ended)
+            .flag("content_keys", old_keys.has_content_keys);
     return {std::string(operation_topic), info.name, json.str(), info.retention.count() + 90 * day_millis};
 }
 
@@ -115,6 +120,8 @@ OperationNote OperationNote::read(const Note& note) {
     const std::string form = note_json::text(json, "values");
     read.values = form == "json" ? ValueForm::json : form == "none" ? ValueForm::none : ValueForm::any;
     read.sealed = note_json::flag(json, "sealed");
+    read.old_keys = {note_json::text(json, "keys"), millis("old_keys_before").count(),
+                     note_json::flag(json, "old_keys_ended"), note_json::flag(json, "content_keys")};
     return read;
 }
 

@@ -4,6 +4,7 @@
 #include "config/settings.hpp"
 #include "nebis/admin.hpp"
 #include "runtime/context/declared_values.hpp"
+#include "runtime/context/old_keys.hpp"
 
 #include <string>
 #include <vector>
@@ -28,6 +29,7 @@ struct OperationNote {
     bool sealed = false;
     ValueForm values = ValueForm::any;
     std::optional<std::chrono::milliseconds> unknown_retention = {};
+    OldKeyPeriod old_keys = {};
 };
 
 /// The key rule and the scope, in words.

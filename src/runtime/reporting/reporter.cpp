@@ -4,6 +4,7 @@
 #include "base/this_thread.hpp"
 #include "runtime/reporting/canary.hpp"
 #include "runtime/reporting/erased_callers.hpp"
+#include "runtime/reporting/old_key_review.hpp"
 #include "runtime/reporting/operation_note.hpp"
 #include "runtime/reporting/questions.hpp"
 #include "runtime/reporting/record_notes.hpp"
@@ -18,6 +19,7 @@ constexpr std::chrono::milliseconds round_time{1'000};
 /// The search index gets at most one part in this many of the time.
 constexpr int index_time_share = 20;
 constexpr std::size_t expiry_batch = 1'000;
+constexpr int summaries_per_review = 12;
 
 }  // namespace
 
@@ -40,6 +42,32 @@ void Reporter::collect(const Operations& operations) {
     if (!settings_.analysis) return;
     const StoreMillis now = wall_clock();
     for (const auto& operation : operations) summarizer_.collect(operation->stored_name, operation->metrics, now);
+}
+
+bool Reporter::is_announced(const std::shared_ptr<OperationState>& operation) {
+    return announced_[*operation->name].lock() == operation;
+}
+
+/// An announcement overwrites what another instance has noted, so each follows a review; see old_key_review.hpp.
+Result<void> Reporter::review_notes(const Operations& operations, Deadline deadline) {
+    Operations reviewed;
+    bool is_due = Clock::now() >= next_review_;
+    for (const auto& operation : operations) {
+        if (operation->note_is_outdated.exchange(false)) announced_.erase(*operation->name);
+        if (!operation->old_keys.period()) continue;
+        reviewed.push_back(operation);
+        is_due = is_due || !is_announced(operation);
+    }
+    if (reviewed.empty() || !is_due) return {};
+    constexpr std::size_t max_operations = 5'000;
+    const auto notes = notes_.get(operation_topic, {}, "~", max_operations, deadline);
+    if (!notes) return notes.error();
+    std::map<std::string, OldKeyPeriod> noted;
+    for (const Note& note : *notes) noted[note.name] = OperationNote::read(note).old_keys;
+    for (const auto& operation : reviewed)
+        if (review_old_keys(*operation, noted[operation->stored_name])) announced_.erase(*operation->name);
+    next_review_ = Clock::now() + summaries_per_review * settings_.interval;
+    return {};
 }
 
 Result<void> Reporter::write_notes(const Operations& operations, bool summaries, Deadline deadline) {
@@ -70,19 +98,21 @@ Result<void> Reporter::write_notes(const Operations& operations, bool summaries,
     constexpr std::size_t max_notes = 1'000;
     std::vector<Note> notes = summaries ? summarizer_.unwritten() : std::vector<Note>();
     if (auto removed = remove_erased_callers(notes_, notes, deadline); !removed) return removed;
+    if (auto reviewed = review_notes(operations, deadline); !reviewed) return reviewed;
     Operations announcing;
     for (const auto& operation : operations) {
-        if (operation->note_is_outdated.exchange(false)) announced_.erase(*operation->name);
-        if (announced_[*operation->name].lock() == operation || notes.size() == max_notes) continue;
+        if (is_announced(operation) || notes.size() == max_notes) continue;
         OperationNote note = OperationNote::of(context_->settings, operation->settings, operation->warnings);
         note.info.has_resolver = operation->answers_questions();
         note.values = operation->values.form();
+        note.old_keys = operation->old_keys.period().value_or(OldKeyPeriod());
         notes.push_back(note.write());
         announcing.push_back(operation);
     }
     if (auto written = notes_.put(std::move(notes), deadline); !written) return written;
     if (summaries) summarizer_.mark_written();
     for (const auto& operation : announcing) announced_[*operation->name] = operation;
+    newly_announced_ = std::move(announcing);
     return {};
 }
 
@@ -127,6 +157,7 @@ Result<void> Reporter::report(Clock::time_point now) {
         next_announcement_ = now + std::chrono::hours(1);
     }
     if (auto written = write_notes(operations, summaries, admin_deadline()); !written) return written;
+    for (const auto& operation : std::exchange(newly_announced_, {})) end_old_keys(*context_, *operation);
     if (auto maintained = maintain_index(now); !maintained) return maintained;
     if (!round || std::ranges::none_of(operations, [](const auto& one) { return one->answers_questions(); })) return {};
     return answer_questions(*context_, notes_, [&](std::string_view name) -> std::shared_ptr<OperationState> {

@@ -39,6 +39,8 @@ public:
 private:
     Result<void> report(Clock::time_point now);
     Result<void> write_notes(const Operations& operations, bool summaries, Deadline deadline);
+    bool is_announced(const std::shared_ptr<OperationState>& operation);
+    Result<void> review_notes(const Operations& operations, Deadline deadline);
     Result<void> write_entries(Deadline deadline);
     Result<void> maintain_index(Clock::time_point now);
     void collect(const Operations& operations);
@@ -55,9 +57,11 @@ private:
     Summarizer summarizer_;
     BackgroundResolver resolver_{*context_, notes_};
     std::map<std::string, std::weak_ptr<OperationState>> announced_;
+    Operations newly_announced_;                            ///< their old keys may have ended
     std::vector<telemetry::RecordFeed::Unknown> unknowns_;  ///< taken from the feed, but not written yet
     std::string names_;                                     ///< likewise
     Clock::time_point next_round_, next_summary_, next_announcement_, next_expiry_, next_canary_, index_ready_, retry_;
+    Clock::time_point next_review_;
     bool failing_ = false, stopped_ = false;
     std::thread thread_;
 };

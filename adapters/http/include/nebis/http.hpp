@@ -49,7 +49,7 @@ struct Principal {
 /// are `not_executed`, so the key may run again. 502, 504, and 503 without that header, are `unknown`. All others are
 /// `done` and are stored. The header `Idempotency-Outcome` overrides the status: `final`, `not-executed` or `unknown`.
 Certainty certainty_of(const Reply& reply) noexcept;
-/// The rule of `defaults: "0.3"`: a 4xx status with `Retry-After` is `not_executed` too.
+/// The same, but a 4xx status with `Retry-After` is `not_executed` too.
 Certainty certainty_with_retry_after(const Reply& reply) noexcept;
 
 /// How answers are turned into HTTP responses.
@@ -60,23 +60,21 @@ struct Presentation {
     std::string problem_type_base = "urn:nebis:problem:";
     /// The header that marks a replay; its value is "true".
     std::string replayed_header = "Idempotency-Replayed";
-    /// Headers to store and replay in addition to the standard ones that docs/guide/http.md lists. Set-Cookie,
+    /// Headers to store and replay although their names suggest a secret; see docs/guide/http.md. Set-Cookie,
     /// authentication challenges, framing and hop-by-hop headers are never stored.
     std::vector<std::string> replay_headers = {};
     int in_progress_status = 409;  ///< as in the IETF draft; some APIs use 425 or 202
     int mismatch_status = 422;     ///< as in the IETF draft; some APIs use 409 or 400
-    std::function<Certainty(const Reply&)> certainty = certainty_of;
+    std::function<Certainty(const Reply&)> certainty = certainty_with_retry_after;
     /// Returns a number between −1 and 1, which varies `Retry-After` by up to 20 %. Empty: random.
     std::function<double()> jitter = {};
-    /// Stores and replays every header except credentials and those that describe one response or connection.
-    bool replays_all_headers = false;
     /// An `atomic` handler that responds with 400 or more is rolled back, unless it sets `Idempotency-Outcome: final`.
     /// A 4xx status is then stored as usual, and a 5xx status lets the key run again.
     bool rolls_back_errors = false;
 };
 
-/// Returns the presentation that the `http.*` settings and these defaults describe.
-Presentation presentation_of(const Engine& engine, DefaultsVersion defaults);
+/// Returns the presentation that the `http.*` settings describe.
+Presentation presentation_of(const Engine& engine);
 
 /// A cheap handle to one protected request between a server and the engine. It holds the headers that only the first
 /// caller may see, and turns the engine's Answer into the response.

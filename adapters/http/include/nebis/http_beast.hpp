@@ -56,7 +56,7 @@ public:
     /// **Errors**: throws the error of `Engine::operation`.
     template <class Fn>
     Protected(Engine engine, const Policy& policy, Fn handler)
-        : Protected(engine, policy, std::move(handler), presentation_of(engine, engine.defaults())) {}
+        : Protected(engine, policy, std::move(handler), presentation_of(engine)) {}
     template <class Fn>
     Protected(Engine engine, const Policy& policy, Fn handler, Presentation presentation)
         : handler_(std::make_shared<const Handler>(detail::handler_of(std::move(handler)))),

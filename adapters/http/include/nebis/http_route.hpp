@@ -24,8 +24,8 @@ struct Served {
 /// A cheap handle; create it once for each route. **Threads**: safe. **Lifetime**: keeps its engine alive.
 class Route {
 public:
-    /// Registers the operation, and reads the `http.*` settings. Unless the policy names defaults, it has the engine's,
-    /// but at least "0.5". It has `Presentation::rolls_back_errors`. `runner` is that of an `atomic` handler.
+    /// Registers the operation, and reads the `http.*` settings. The route has `Presentation::rolls_back_errors`.
+    /// `runner` is that of an `atomic` handler.
     /// **Errors**: throws the error of `Engine::operation`.
     Route(const Engine& engine, Policy policy, std::shared_ptr<TransactionRunner> runner = {});
 
@@ -37,7 +37,7 @@ public:
         bool handles_cors = true;
         /// Refuses an empty body with a Content-Length above 0, because different uploads would look the same.
         bool requires_body = false;
-        /// Applies the rules of `defaults` for the repeat of a request without a key.
+        /// Applies the rules for the repeat of a request without a key.
         bool checks_keyless_repeats = false;
         bool has_steps = false;
     };
@@ -65,8 +65,6 @@ public:
     /// Marks a response whose status does not show that it reports a failure. An `atomic` handler is then rolled back,
     /// and a request with steps counts as failed. Any other handler may have had its effect, so its response is stored.
     void mark_as_failure(Response& response) const;
-    /// True if the route's `defaults` make an error of what earlier ones only warn of.
-    bool refuses_unsafe_use() const noexcept;
 
     const Operation& operation() const noexcept;
     const Presentation& presentation() const noexcept;

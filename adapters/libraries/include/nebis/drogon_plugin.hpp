@@ -90,8 +90,7 @@ private:
     }
 
     void open_route(detail::PluginRoute& route, const Json::Value& config) {
-        Policy policy = route.policy();
-        if (!policy.defaults) policy.defaults = std::max(engine().defaults(), DefaultsVersion::v0_6);
+        const Policy policy = route.policy();
         if (needs_client(route)) route.runner = runner_for(config);
         detail::Endpoint::Options options{.kind = route.kind,
                                           .runner = std::move(route.runner),

@@ -31,7 +31,7 @@ inline constexpr std::string_view parked_at_header = "nebis-parked-at";
 enum class IdKind : std::uint8_t {
     own,         ///< the broker's usual field
     convention,  ///< a producer's convention; a key rule sees it only if it finds no key without it
-    position,    ///< the message's place in the broker; the same, and only with `defaults: "0.3"`
+    position,    ///< the message's place in the broker; the same
 };
 
 /// The place of a message in a log that can be rewound.

@@ -37,7 +37,7 @@ typedef struct nebis_host_sql {
                 int64_t timeout_millis, nebis_sql_reply* reply);
     /// Takes a connection back. If `discard` is nonzero, close it, because it may still hold a transaction or a lock.
     void (*give_back)(void* context, void* connection, int discard);
-    /// Since version 7; may be null. With it, a slow statement keeps its connection: when its time is up, `run` reports
+    /// May be null. With it, a slow statement keeps its connection: when its time is up, `run` reports
     /// the results so far, calls `nebis_sql_running`, and lets the statements go on. This function waits longer, and
     /// reports all results again in the same way. With a timeout of 0, start no further statement, and close the
     /// connection after `give_back`: at once with `discard`, and otherwise when its statement has ended.
@@ -59,7 +59,7 @@ void nebis_sql_add_row(nebis_sql_reply* reply, const nebis_parameter* values, si
 void nebis_sql_done(nebis_sql_reply* reply, int64_t changed);
 /// Reports a failure. `sqlstate` may be null. `sent` is zero only if the statement certainly did not reach the server.
 void nebis_sql_fail(nebis_sql_reply* reply, const char* sqlstate, int vendor_code, const char* message, int sent);
-/// Since version 7, for a host that has `resume`: reports that the next statement has not been answered yet.
+/// For a host that has `resume`: reports that the next statement has not been answered yet.
 void nebis_sql_running(nebis_sql_reply* reply);
 
 /// Your connections for one section of the configuration. Set `sql` or `redis`, and keep it valid until `release`.

@@ -56,7 +56,7 @@ typedef enum nebis_status {
     NEBIS_STALE = 8  ///< the record has changed since it was inspected; nothing was done
 } nebis_status;
 
-/// The library's NEBIS_API_VERSION. It serves programs that were compiled for this version or an earlier one.
+/// The library's NEBIS_API_VERSION. It serves programs that were compiled for a version from 7 to this one.
 uint32_t nebis_api_version(void);
 /// The library's release, such as "0.2.0".
 const char* nebis_version(void);
@@ -93,7 +93,6 @@ void nebis_close(nebis_engine* engine);
 /// The metrics in Prometheus text format.
 nebis_status nebis_metrics(nebis_engine* engine, char** text);
 /// The last known state, without waiting: {"ready":true,"draining":false,"unavailable":["lock"],"warnings":[]}.
-/// While `defaults` is not set, it also has the text "defaults_warning".
 nebis_status nebis_health(nebis_engine* engine, char** json);
 /// Tries the lock service of the section `lock` once, which takes about a second at most for each address. Returns
 /// NEBIS_OK if it responds or there is none. The error code "redis-no-connection" means that none of the configured TCP
@@ -124,39 +123,20 @@ nebis_status nebis_verify_token(nebis_engine* engine, nebis_bytes token, const c
 /// - "steps=reserve,charge": the operation's effects are in these steps. See docs/guide/steps.md.
 /// - "step-of=<parent>": the operation "<parent>.<step>" is a step. Register the parent first.
 /// - "step-kind=ordered", "independent", "optional" or "lookup": what waits for that step's outcome.
-/// - "undoes=charge,second-bank": the steps whose effects that step reverses. Since version 5, like the next two.
+/// - "undoes=charge,second-bank": the steps whose effects that step reverses.
 /// - "stays=true": that step's effect may stay if the request fails.
 /// - "local=true": that step writes only to the service's own database.
-/// - "extent=whole" or "part": how much of those effects that step reverses. Since version 6, like the rest.
+/// - "extent=whole" or "part": how much of those effects that step reverses.
 /// - "refusable=true": that step can end with NEBIS_REJECTED, or return a failure.
 /// - "spring=true": the program applies `effects` and `failure-expression`, as the Spring starter does.
-/// - "marks-writes=true": its calls have NEBIS_MARKS_WRITES. From `defaults: "0.7"` on, `lock.skip-atomic` covers them.
+/// - "marks-writes=true": its calls have NEBIS_MARKS_WRITES. `lock.skip-atomic` covers them.
 nebis_status nebis_register(nebis_engine* engine, const char* name, const char* const* settings,
                             nebis_operation** operation);
 /// The effective value of one of the operation's settings, such as "duplicate-handler".
 nebis_status nebis_operation_setting(nebis_operation* operation, const char* key, char** value);
 /// What `noise` and `default-noise` leave out of a function's arguments: one JSON pointer a line, in which `*` stands
-/// for one level. Since version 5.
+/// for one level.
 nebis_status nebis_argument_noise(nebis_operation* operation, char** pointers);
-
-/// The values of the setting `defaults`. Each includes the earlier ones, so compare them with >=.
-typedef enum nebis_defaults {
-    NEBIS_DEFAULTS_INVALID = 0,
-    NEBIS_DEFAULTS_0_2 = 2,
-    NEBIS_DEFAULTS_0_3 = 3,
-    NEBIS_DEFAULTS_0_4 = 4,
-    NEBIS_DEFAULTS_0_5 = 5,
-    NEBIS_DEFAULTS_0_6 = 6,
-    NEBIS_DEFAULTS_0_7 = 7
-} nebis_defaults;
-
-/// Reads a value of `defaults` in any spelling that the configuration accepts, such as "0.4" or "v0.4.0".
-nebis_defaults nebis_parse_defaults(nebis_bytes text);
-
-/// Counts a case that later `defaults` would have stopped, and logs a rate-limited warning. `rule` is a name such as
-/// "requires_effects"; see docs/operate/upgrade.md. `detail` describes the case, and must not contain a key. Leave it
-/// empty if you log the case yourself. Since version 4.
-nebis_status nebis_report_unenforced_rule(nebis_operation* operation, const char* rule, nebis_bytes detail);
 
 // ---- calls
 
@@ -165,10 +145,12 @@ enum {
     /// With `received`: the arguments may differ between retries, so a record that has their hash is never a mismatch.
     NEBIS_ARGUMENTS_VARY = 2,
     NEBIS_HEADERS_ARE_NEW = 4,  ///< an earlier release of your program passed no headers; its records still answer
-    NEBIS_MARKS_WRITES = 8,     ///< since version 5; see `nebis_mark_write`
-    /// Since version 7: an earlier release of your program did not set `received`. Its records still answer, and
-    /// `request-hash-scheme: 4` keeps its hashes.
-    NEBIS_RECEIVED_IS_NEW = 16
+    NEBIS_MARKS_WRITES = 8,     ///< see `nebis_mark_write`
+    /// An earlier release of your program did not set `received`. Its records still answer.
+    NEBIS_RECEIVED_IS_NEW = 16,
+    /// For the Spring starter: the earlier keys, callers and forms are those of earlier releases of Nebis. They end by
+    /// themselves, and `check-previous-keys` does not govern them.
+    NEBIS_SPRING_KEYS = 32
 };
 
 enum {
@@ -178,9 +160,9 @@ enum {
     /// cookie.
     NEBIS_SPRING_RECORDS = 2,
     NEBIS_SPRING_ACCOUNT_KEYS = 4,  ///< with the former: headers such as X-Tenant-Id have their own keys
-    /// Since version 6: `session` holds nothing now, or has ended. It still gets what was stored for it.
+    /// `session` holds nothing now, or has ended. It still gets what was stored for it.
     NEBIS_EMPTY_SESSION = 8,
-    /// Since version 6: the headers are those of a remote procedure call, which another instance of the calling service
+    /// The headers are those of a remote procedure call, which another instance of the calling service
     /// may repeat. Only accounts and common credentials are compared.
     NEBIS_SERVICE_CALL = 16
 };
@@ -236,13 +218,13 @@ typedef struct nebis_request {
     /// other members are then optional. They reach the step's resolver and business fields.
     const nebis_call* parent;
     nebis_bytes item;  ///< tells apart the calls of a step in a loop; at most 256 bytes
-    /// For a step: the bytes that must be the same in a retry. With null `data`, they are `body`. Since version 4.
+    /// For a step: the bytes that must be the same in a retry. With null `data`, they are `body`.
     nebis_bytes step_arguments;
     /// With `nebis_on_abandoned`: whatever else your callback needs to run this request again. With `arguments`, it is
-    /// stored in place of `body`. Since version 4.
+    /// stored in place of `body`.
     nebis_bytes saved_arguments;
     /// With `key`: the key that an earlier release of your program gives this request, if it differs. A record under
-    /// it still answers. Otherwise it is reserved, so no request may have it as its `key`. Since version 5.
+    /// it still answers. Otherwise it is reserved, so no request may have it as its `key`.
     nebis_bytes previous_key;
 } nebis_request;
 
@@ -264,12 +246,12 @@ typedef enum nebis_certainty {
 
 enum {
     /// With NEBIS_DONE: the response is an HTTP response, and the gateway's rules apply. `nebis_http_certainty` decides
-    /// what happens to the record. All headers but the unsafe ones are stored. With `defaults: "0.2"`, only the
-    /// standard ones and those of `http.replay-headers` are. `nebis_http_response` gives the first caller the rest.
+    /// what happens to the record. All headers but the unsafe ones are stored. `nebis_http_response` gives
+    /// the first caller the rest.
     NEBIS_HTTP_RULES = 1,
-    /// Since version 5: `retryable-exceptions` does not free the key of this failure.
+    /// `retryable-exceptions` does not free the key of this failure.
     NEBIS_IGNORE_RETRYABLE_LIST = 2,
-    /// Since version 5: `exception-classifier` does not free the key of this failure.
+    /// `exception-classifier` does not free the key of this failure.
     NEBIS_IGNORE_CLASSIFIER_RETRY = 4
 };
 
@@ -283,7 +265,7 @@ typedef struct nebis_result {
     /// The exception's type name, then those of its base types. The list ends with a null pointer and may be null.
     const char* const* exception_types;
     uint64_t flags;  ///< NEBIS_HTTP_RULES and the flags beside it
-    /// For a request that fails because a step did: the `step_id` of that step's answer; otherwise 0. Since version 4.
+    /// For a request that fails because a step did: the `step_id` of that step's answer; otherwise 0.
     uint64_t failed_step;
 } nebis_result;
 
@@ -293,7 +275,7 @@ typedef struct nebis_attempt {
     nebis_bytes transaction_id;  ///< from a configured coordinator, to pass to its branches
     uint64_t fencing_token;      ///< 0: the handler runs without a record
     uint32_t number;             ///< starts at 1
-    nebis_bytes request_id;      ///< since version 7: that of the request, or one that is derived from the key
+    nebis_bytes request_id;      ///< that of the request, or one that is derived from the key
 } nebis_attempt;
 
 typedef enum nebis_outcome {
@@ -319,9 +301,9 @@ typedef struct nebis_answer {
     int64_t retry_after_millis;
     nebis_bytes message;  ///< why there is no response, for the caller
     nebis_bytes problem;  ///< the same as a type of docs/reference/problems.md, such as "in-progress"; or empty
-    uint32_t step_id;     ///< for a step: identifies it within the attempt of its request. Since version 4.
+    uint32_t step_id;     ///< for a step: identifies it within the attempt of its request.
     /// With `rejected`: this is the replay of a step's NEBIS_NOT_EXECUTED, after which the request went on. `response`
-    /// and `refusal_type` are those of that failure. Since version 4.
+    /// and `refusal_type` are those of that failure.
     int not_executed;
 } nebis_answer;
 
@@ -399,10 +381,10 @@ typedef enum nebis_redelivery {
 /// What a consumer does with a message whose answer has this `problem`.
 nebis_redelivery nebis_redelivery_for(nebis_bytes problem);
 
-/// Whether the name of a header suggests an account or a credential. Since version 7.
+/// Whether the name of a header suggests an account or a credential.
 int nebis_names_caller(nebis_bytes header_name);
 
-/// The gRPC status code for a `problem`. `http_status` counts only for "rejected". Since version 6.
+/// The gRPC status code for a `problem`. `http_status` counts only for "rejected".
 int nebis_grpc_code(nebis_bytes problem, int http_status, int handler_ran);
 
 enum {
@@ -413,7 +395,7 @@ enum {
 };
 
 /// What an SQL error says about the statement that caused it, as a sum of those values. `mysql_number` is the error
-/// number of MySQL, MariaDB or TiDB, and otherwise 0. Since version 6.
+/// number of MySQL, MariaDB or TiDB, and otherwise 0.
 unsigned nebis_sql_error_traits(nebis_bytes sqlstate, int mysql_number);
 
 // ---- your own message consumer
@@ -449,7 +431,7 @@ typedef struct nebis_message {
     const nebis_header* headers;
     size_t header_count;
     uint64_t flags;
-    nebis_bytes origin;  ///< since version 3; see `nebis_register_origin`
+    nebis_bytes origin;  ///< see `nebis_register_origin`
 } nebis_message;
 
 enum {
@@ -467,7 +449,7 @@ nebis_status nebis_register_consumer(nebis_operation* operation, nebis_broker br
 /// blocks.
 nebis_status nebis_register_origin(nebis_operation* operation, const char* origin);
 
-/// Since version 4. Names the virtual host or namespace of a consumer's queue, so that queues of one name have their
+/// Names the virtual host or namespace of a consumer's queue, so that queues of one name have their
 /// own lists of parked messages. Call it after `nebis_register_origin`, and before the consumer's start and first
 /// message.
 nebis_status nebis_set_consumer_origin(nebis_consumer* consumer, const char* origin);
@@ -567,14 +549,14 @@ nebis_status nebis_is_repeat(nebis_operation* operation, const nebis_request* re
 /// undone since, as in "disable, enable, disable". It needs the admin tables, and blocks.
 nebis_status nebis_note_request(nebis_operation* operation, const nebis_request* request, uint64_t* series);
 /// For a request whose key is its content: returns nonzero if a stored success is too old to be replayed as the answer
-/// to a double click. Since version 6, like the next one.
+/// to a double click.
 int nebis_is_late_repeat(int64_t millis_after_response);
 /// Returns nonzero if the caller may have undone the first request before it sent the repeat. A series is 0 if
 /// `nebis_note_request` has failed. The time is negative if the repeat arrived while the first request was running.
 int nebis_may_be_undone(uint64_t first_series, uint64_t series, int64_t millis_after_response);
 /// For tests: deletes all records of an operation, with their cached responses and locks. It blocks.
 nebis_status nebis_clear_records(nebis_operation* operation);
-/// For tests, since version 5: a retry finds the call as if its process had been killed and its lease had expired. No
+/// For tests: a retry finds the call as if its process had been killed and its lease had expired. No
 /// result is written. Roll the call's transaction back first, and free the call only after the retry. The engine also
 /// stops sparing expired leases in that table after a start-up or an outage. It blocks.
 nebis_status nebis_simulate_crash(nebis_call* call);
@@ -605,9 +587,9 @@ nebis_status nebis_register_with_resolver(nebis_engine* engine, const char* name
 /// Takes a resolver's finding, as `nebis_settle` does. Use NEBIS_NOT_EXECUTED only if the effect cannot happen later.
 nebis_status nebis_resolve(nebis_resolution* resolution, const nebis_result* result);
 
-// ---- steps, since version 4
+// ---- steps
 
-/// Since version 5: add this header to the value of a step, or of its request, that reports a failure although its
+/// Add this header to the value of a step, or of its request, that reports a failure although its
 /// status is below 400. It is removed from a request's response.
 #define NEBIS_RETURNED_FAILURE_HEADER "Nebis-Returned-Failure"
 
@@ -623,7 +605,7 @@ typedef enum nebis_step_report {
 /// may call it at once.
 nebis_status nebis_report_step(const nebis_call* request, uint32_t step_id, nebis_step_report report);
 
-/// Since version 5: zero if none of a running request's steps can have had an effect, in this attempt or an earlier
+/// Zero if none of a running request's steps can have had an effect, in this attempt or an earlier
 /// one.
 int nebis_has_step_effects(const nebis_call* request);
 
@@ -654,10 +636,10 @@ typedef struct nebis_abandoned {
 /// It runs on threads of Nebis, and may block. It must not close the engine. `abandoned` is valid until it returns.
 typedef void (*nebis_abandoned_callback)(void* context, const nebis_abandoned* abandoned, nebis_call* call);
 
-/// From now on, the operation's requests are stored, and `callback` is asked about the unfinished ones. It needs steps
-/// and `defaults: "0.5"`. It is not called after `nebis_close` has returned.
+/// From now on, the operation's requests are stored, and `callback` is asked about the unfinished ones. It needs
+/// steps. It is not called after `nebis_close` has returned.
 nebis_status nebis_on_abandoned(nebis_operation* operation, nebis_abandoned_callback callback, void* context);
-/// Since version 5: while `paused` is not zero, requests are still stored, but the callback is not asked. Use it while
+/// While `paused` is not zero, requests are still stored, but the callback is not asked. Use it while
 /// your application starts, because each unanswered question delays the next one.
 nebis_status nebis_pause_abandoned(nebis_operation* operation, int paused);
 /// Lets steps start, and the request end, without a replay of its finished steps. Once such a step has started, the
@@ -740,7 +722,7 @@ nebis_status nebis_leave_transaction(nebis_call* call);
 nebis_status nebis_end_transaction(nebis_call* call, nebis_ending ending, const nebis_result* failure);
 /// For a repeat inside a global transaction, which cannot wait for the decision. If this request's record has a
 /// prepared result, `*call` is an ended call that replays it; otherwise null. Use it only if `*transaction_id`, which
-/// lives as long as the call, names the repeat's own transaction. Since version 5. It blocks.
+/// lives as long as the call, names the repeat's own transaction. It blocks.
 nebis_status nebis_replay_prepared(nebis_operation* operation, const nebis_request* request, nebis_call** call,
                                    nebis_bytes* transaction_id);
 
@@ -753,14 +735,14 @@ nebis_status nebis_mark_write(nebis_call* call);
 /// "mysql", "tidb", "postgres" or "h2".
 nebis_status nebis_mark_statement(nebis_call* call, const char* sql_dialect, const nebis_statement** statement);
 /// The same for the transaction that completes the request. If the call dies after that commit, retries get the problem
-/// "done-not-stored". A further write needs the ordinary mark again. Since version 6.
+/// "done-not-stored". A further write needs the ordinary mark again.
 nebis_status nebis_completion_statement(nebis_call* call, const char* sql_dialect, const nebis_statement** statement);
 
 typedef enum nebis_mark { NEBIS_NO_MARK = 0, NEBIS_WRITE_MARK = 1, NEBIS_COMPLETION_MARK = 2 } nebis_mark;
 
 /// For a COMMIT whose outcome is unknown: waits until the transaction that ran one of those statements has ended, and
 /// gives the record's mark. If this fails and you finish with NEBIS_UNKNOWN, the mark decides for a retry, as after a
-/// crash. Since version 6. It blocks.
+/// crash. It blocks.
 nebis_status nebis_read_mark(nebis_call* call, nebis_mark* mark);
 
 /// With "own-transaction=true", recovery needs to know how transactions ended. Loop on one thread: take a transaction

@@ -3,7 +3,7 @@
 #define NEBIS_OPERATORS_H
 
 /// The dashboard and the admin API, inside your own program. They use the engine's store, on connections of their own.
-/// All functions are thread-safe, and may block. Since version 7.
+/// All functions are thread-safe, and may block.
 
 #include "nebis/nebis.h"
 

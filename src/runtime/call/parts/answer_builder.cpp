@@ -151,7 +151,7 @@ void AnswerBuilder::set_fresh(Answer& answer, const Action& action) {
             Error(ErrorKind::maybe_applied, "a protected call inside the handler failed").with_code("outcome-unknown");
     if (const StepRun* const steps = ctx_.execution.steps.get()) {
         // Until its end is durable, a retry or the callback may still take the request another way.
-        const bool may_still_change = steps->stored().enforced && !action.recorded && !action.unprotected;
+        const bool may_still_change = !action.recorded && !action.unprotected;
         // A step's "not executed" would invite the client to send a new key.
         if (action.status == RecordStatus::unknown || may_still_change) answer.error = steps->unfinished_error();
         if (result_.overruled() || may_still_change) withhold_result(answer);

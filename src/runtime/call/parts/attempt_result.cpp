@@ -41,8 +41,7 @@ RecordStatus AttemptResult::set_exception(std::exception_ptr failure, CallContex
     if (leaves_no_effect && classified.status == RecordStatus::unknown) classified.status = RecordStatus::fail;
     const RecordStatus status = set_classified(std::move(failure), std::move(classified));
     if (!coordinated || status != RecordStatus::unknown) return status;
-    if (settings.on_unknown == OnUnknown::retry || !settings.behaviours().holds_effects_outside_transaction)
-        return RecordStatus::fail;
+    if (settings.on_unknown == OnUnknown::retry) return RecordStatus::fail;
     hold_hooked_key();
     return status;
 }

@@ -30,7 +30,7 @@ bool Correction::allowed() const {
     if (setting != CorrectedRequests::automatic) return setting == CorrectedRequests::allow;
     const auto& sender = ctx_.request->sender;
     if (sender && sender->entry_point == identify::Sender::EntryPoint::http_library &&
-        ctx_.settings().mode == Mode::atomic && ctx_.settings().behaviours().frees_failures_without_effect)
+        ctx_.settings().mode == Mode::atomic)
         return true;
     return key_source_ == KeyRule::Kind::expression || key_source_ == KeyRule::Kind::fields;
 }

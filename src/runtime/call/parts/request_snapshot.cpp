@@ -50,13 +50,8 @@ std::string evaluate_fields(const OperationState& operation, const Request& requ
     return line;
 }
 
-bool stores_details(const OperationState& operation, const Request& request) {
-    const config::OperationSettings& settings = operation.settings;
-    if (settings.store_details != config::StoreDetails::automatic)
-        return settings.store_details == config::StoreDetails::always;
-    // A program for release 0.2.0 may read the column by SQL, or pass a secret as the principal. A gateway passes none.
-    return settings.behaviours().stores_record_details || has_business_fields(operation, request) ||
-           (identify::proxied_form(request) && !settings.store_request);
+bool stores_details(const OperationState& operation) {
+    return operation.settings.store_details != config::StoreDetails::never;
 }
 
 /// True if the scope is `scope-header`, or if the application passes a token as the principal.
@@ -99,7 +94,7 @@ void add_details(std::string& line, const config::OperationSettings& settings, c
 /// only the request's body stays so.
 void add_sender(std::string& line, const OperationState& operation, const Request& request,
                 const ExecutionState& execution) {
-    const bool has_details = stores_details(operation, request);
+    const bool has_details = stores_details(operation);
     if (!has_details && operation.settings.store_request && line.empty()) return;
     const auto* const proxied = identify::proxied_form(request);
     const std::string_view marks = proxied && has_details ? std::string_view(proxied->marks) : std::string_view();
@@ -114,7 +109,7 @@ void add_forwarded(std::string& line, const OperationState& operation, const Req
     const auto* const proxied = identify::proxied_form(request);
     if (!proxied) return;
     for (const auto& [name, value] : proxied->forwarded) {
-        if (name == identify::forwarded_key && (value.size() > max_detail_bytes || !stores_details(operation, request)))
+        if (name == identify::forwarded_key && (value.size() > max_detail_bytes || !stores_details(operation)))
             continue;
         if (line.empty()) line = payload::start_details();
         payload::append_detail(line, "forwarded", std::string(name).append(":").append(value));
@@ -163,7 +158,7 @@ std::string details_for_steps(const OperationState& operation, const Request& re
                               const ExecutionState& execution) {
     std::string line = payload::start_details();
     const std::size_t start = line.size();
-    if (stores_details(operation, request)) {
+    if (stores_details(operation)) {
         add_details(line, operation.settings, request, execution, true);
     } else if (execution.trace_id.starts_with(identify::hashed_tag)) {
         payload::append_detail(line, "secret", "caller");
@@ -186,7 +181,7 @@ std::string_view RequestSnapshot::with_steps(const OperationState& operation, co
             saved = parts.saved;
             body = parts.body;
         } else {
-            if (stores_details(operation, *request)) add_details(line, operation.settings, *request, execution);
+            if (stores_details(operation)) add_details(line, operation.settings, *request, execution);
             if (operation.abandoned.is_open()) saved = saved_request(operation, *request, execution);
             if (operation.settings.store_request) body = redacted_body(operation, request->body, request->content_type);
         }
@@ -218,8 +213,7 @@ std::string_view RequestSnapshot::for_claim(const OperationState& operation, con
     }
     if (!request) return {};
     // The step is repeated if memory runs out. Details that are then added twice read the same.
-    if (!request->step && stores_details(operation, *request))
-        add_details(bytes_, operation.settings, *request, execution);
+    if (!request->step && stores_details(operation)) add_details(bytes_, operation.settings, *request, execution);
     if (!request->step) add_sender(bytes_, operation, *request, execution);
     add_forwarded(bytes_, operation, *request);
     if (execution.marks_writes) {

@@ -8,7 +8,6 @@
 #include "payload/response_size.hpp"
 #include "runtime/call/parts/request_snapshot.hpp"
 #include "runtime/call/senders.hpp"
-#include "runtime/context/unenforced_rules.hpp"
 #include "runtime/maintenance/record_actions.hpp"
 #include "runtime/maintenance/standing_entries.hpp"
 #include "runtime/maintenance/step_lookup.hpp"
@@ -67,15 +66,13 @@ void ResumePart::adopt(std::string_view fields) {
     } else {
         inherited = {std::string(fields), details_for_steps(*ctx_.operation, *ctx_.request, execution)};
     }
-    const bool enforced = settings.behaviours().enforces_step_rules;
     ctx_.operation->has_run_steps.store(true, std::memory_order_relaxed);
     payload::StoredSteps stored{.run = base::to_hex(execution.owner.bytes),
                                 .names = settings.steps,
                                 .resume_millis = config::resume_time(settings).count(),
                                 .binding = execution.binding,
-                                .enforced = enforced,
-                                .keys_from_run = enforced,
-                                .counts_database_steps = settings.behaviours().counts_database_steps,
+                                .keys_from_run = true,
+                                .counts_database_steps = true,
                                 .has_parts = ctx_.operation->has_partial_undo};
     execution.steps = std::make_shared<StepRun>(settings, std::move(stored), std::move(inherited));
     state_ = std::make_unique<State>();
@@ -100,14 +97,10 @@ bool ResumePart::is_unfinished(const Record& record, StoreMillis now) const {
     if (stored.run.empty() || (resumed() && stored.run != own.run)) return false;
     if (!is_for_sender(*ctx_.engine, *ctx_.operation, *ctx_.request, {200, stored.binding, {}, false})) return false;
 
-    // A step that is gone may have been renamed. Unless the rules are enforced, it would run again under its new name.
+    if (payload::read_journal(record).complete) return true;
+    // A step that is gone may have been renamed. Without a journal, it would run again under its new name.
     const auto is_declared = [&](const std::string& name) { return std::ranges::count(own.names, name) > 0; };
-    const payload::StepJournal journal = payload::read_journal(record);
-    if (!journal.complete)
-        return time_kept(record, stored, now).count() > 0 && std::ranges::all_of(stored.names, is_declared);
-    return stored.enforced || own.enforced || std::ranges::all_of(journal.entries, [&](const auto& entry) {
-               return entry.state == EntryState::failed || is_declared(entry.name);
-           });
+    return time_kept(record, stored, now).count() > 0 && std::ranges::all_of(stored.names, is_declared);
 }
 
 Result<bool> ResumePart::reserve(const Record& record, StoreMillis now, const StoreDeadline& deadline) {
@@ -125,7 +118,6 @@ Result<bool> ResumePart::reserve(const Record& record, StoreMillis now, const St
     payload::StoredSteps stored = ctx_.execution.steps->stored();
     stored.run = earlier.run;
     stored.resume_millis = std::min(stored.resume_millis, earlier.resume_millis);
-    stored.enforced = stored.enforced || earlier.enforced;
     stored.keys_from_run = earlier.keys_from_run;
     stored.counts_database_steps = earlier.counts_database_steps;
     stored.has_parts = stored.has_parts || earlier.has_parts;
@@ -193,7 +185,7 @@ Result<void> ResumePart::prepare() {
     StepRun& run = *ctx_.execution.steps;
     StepRun::Tracking tracking;
     tracking.journal = state_->journal;
-    if (!tracking.journal.complete && run.stored().enforced)
+    if (!tracking.journal.complete)
         if (auto read = complete_journal(*ctx_.engine, *ctx_.operation, state_->record, tracking.journal); !read)
             return read;
     for (payload::JournalEntry& entry : tracking.journal.entries) {
@@ -213,12 +205,6 @@ Result<void> ResumePart::prepare() {
     };
     tracking.may_resume = !abandoned || ctx_.request->saved->saved.complete;
     tracking.write = [this](Response journal) { return write_journal(std::move(journal)); };
-    tracking.report_unenforced = [this](base::BehaviourFlag rule, const std::string& what) {
-        report_unenforced_rule(*ctx_.engine, *ctx_.operation, rule,
-                               {.message = "a request with steps went on, although an effect may be doubled or lost",
-                                .key_hash = telemetry::key_hash(ctx_.execution.trace_id),
-                                .detail = what});
-    };
     run.track(std::move(tracking));
     return {};
 }

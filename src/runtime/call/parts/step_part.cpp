@@ -97,7 +97,7 @@ std::optional<Error> admit_step(const EngineContext& engine, OperationState& ope
         interrupt_unless_optional(operation, run);
         return injected_fault("before");
     }
-    if (request.step->partial_arguments && run.stored().enforced && !operation.warned_of_arguments.exchange(true))
+    if (request.step->partial_arguments && !operation.warned_of_arguments.exchange(true))
         warn_of_step(engine, operation,
                      {.message = "an argument of a step has no Codec, so a retry that changes it is not noticed",
                       .hint = "give it a Codec, or name the arguments that count with Step::comparing"});
@@ -185,7 +185,7 @@ std::optional<Answer> StepPart::replay(const std::function<BeginRequest()>& clai
 
 void StepPart::claimed(bool took_over) noexcept {
     const config::OperationSettings& settings = ctx_.settings();
-    if (!parent_ || !parent_->steps->stored().enforced || settings.step_kind == StepKind::lookup) return;
+    if (!parent_ || settings.step_kind == StepKind::lookup) return;
     if (took_over && settings.mode == Mode::execute && settings.on_unknown == OnUnknown::retry)
         repeats_unknown_try_ = true;
 }
@@ -247,7 +247,7 @@ void StepPart::report(const AttemptResult& result, Answer& answer) noexcept try 
     StepRun& run = *parent_->steps;
     const bool loses_type =
         !ending.failure.own_types.empty() && !is_replayed_with_type(ending.failure.own_types.front(), answer.rejected);
-    if (loses_type && run.stored().enforced && !ctx_.operation->warned_of_failure_type.exchange(true))
+    if (loses_type && !ctx_.operation->warned_of_failure_type.exchange(true))
         warn_of_step(*ctx_.engine, *ctx_.operation,
                      {.message = "a retry would get this failure of a step as one of its base types",
                       .error_kind = ending.failure.type,

@@ -198,12 +198,13 @@ private:
                     return exchange->take(exchange->response);
                 });
         return Handler::atomic_later(
-            options_.runner, [exchange, kind = options_.kind, is_strict = route_.refuses_unsafe_use()](
-                                 const Request&, Execution execution, const Completion& completion) {
+            options_.runner,
+            [exchange, kind = options_.kind](const Request&, Execution execution, const Completion& completion) {
                 const std::shared_ptr<Attempt> attempt(new Attempt{exchange, std::move(execution), completion});
-                if (kind.uses_orm)
+                if (kind.uses_orm) {
                     attempt->transaction = transaction_cast<const Transaction&>(completion.transaction());
-                if (kind.uses_orm && is_strict) Attempt::fail_on_stall(attempt);
+                    Attempt::fail_on_stall(attempt);
+                }
                 if (kind.blocks && kind.uses_orm)
                     Loop::current().for_blocking_work().post([attempt] { Attempt::start(attempt); });
                 else

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-/// What a route must know of its operation to apply its behaviours. Defined in runtime/engine/route_rules.cpp.
+/// What a route must know of its operation to apply its rules. Defined in runtime/engine/route_rules.cpp.
 namespace nebis::base {
 
 /// Tells the engine that the response of a request with steps reports a failure. The engine removes it.
@@ -23,7 +23,7 @@ bool falls_back_to_content(const Operation& operation, const Request& request);
 bool names_no_key(const Operation& operation);
 /// True if a route with this policy would replay a double click without a key, and nothing sets `duplicate-handler`.
 bool should_wait_for_double_click(const Engine& engine, const Policy& policy);
-/// Notes the request as its caller's latest, and returns its series; see base/defaults/repeat_rules.hpp. It blocks.
+/// Notes the request as its caller's latest, and returns its series; see base/repeat_rules.hpp. It blocks.
 Result<std::uint64_t> note_request(const Engine& engine, const Operation& operation, const Request& request);
 
 /// Empty unless the operation's key is an expression.
