@@ -44,7 +44,7 @@ nebis_request read_request(Reader& in, nebis_request& received) {
     request.arguments = static_cast<int>(in.number());
     request.previous_principal = in.bytes();
     request.previous_tenant = in.bytes();
-    request.flags = static_cast<std::uint64_t>(in.number());
+    request.flags = static_cast<std::uint64_t>(in.number()) | NEBIS_SPRING_KEYS;
     const auto& fields = in.fields();
     request.fields = fields.data();
     request.field_count = fields.size();
