@@ -20,6 +20,7 @@ public final class Upgrades {
     private static final String SCOPE = "operations.pay.scope=caller";
     private static final String EFFECTS = "effects=external";
     private static final String NO_PREVIOUS_KEYS = "check-previous-keys=false";
+    private static final String SCHEME_3 = "request-hash-scheme=3";
     private static final List<Service> SERVICES = List.of(
             new Service("0.2", false, List.of("defaults=0.2")),
             new Service("0.2-no-previous-keys", false, List.of("defaults=0.2", NO_PREVIOUS_KEYS)),
@@ -28,7 +29,7 @@ public final class Upgrades {
             new Service("0.3-after-0.7", true, List.of("defaults=0.3", SCOPE)),
             new Service("0.6-no-previous-keys", false, List.of("defaults=0.6", SCOPE, EFFECTS, NO_PREVIOUS_KEYS)),
             new Service("0.6-after-0.7", true, List.of("defaults=0.6", SCOPE, EFFECTS)),
-            new Service("0.7-scheme-3", false, List.of("defaults=0.7", SCOPE, EFFECTS, "request-hash-scheme=3")));
+            new Service("0.7-scheme-3", false, List.of("defaults=0.7", SCOPE, EFFECTS, SCHEME_3)));
 
     private static final Pattern REFUSED_SETTING =
             Pattern.compile("(?s)\\b(request-hash-scheme|defaults)\\b.*docs/operate/upgrade\\.md");
@@ -69,7 +70,9 @@ public final class Upgrades {
                 Shop.RUNS.clear();
                 String answer = kind.send("old");
                 expect(Shop.RUNS.isEmpty(), service, "the retry of the " + kind.name() + " ran again");
-                expect(kind.retryAnswers().contains(answer), service,
+                // With that setting, release 0.8.0 stored no protobuf reply.
+                boolean hasNoReply = service.settings().contains(SCHEME_3) && kind.name().startsWith("remote call");
+                expect(hasNoReply ? answer.equals("done-not-stored") : kind.retryAnswers().contains(answer), service,
                         "the retry of the " + kind.name() + " got " + answer);
                 expectRun(service, kind, "new");
             }
