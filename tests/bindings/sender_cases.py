@@ -3,8 +3,8 @@
 
 Usage: sender_cases.py PORT [unittest arguments]
 
-The service on that loopback port has these POST routes. Each run returns a body that no other run does, and takes 300 ms
-if the request's body contains "slow". Duplicates wait.
+The service on that loopback port has these POST routes. Each run returns a body that no other run does, and takes
+300 ms if the request's body contains "slow". Duplicates wait.
 
     /content   the key is the whole request
     /public    the same, shared on purpose

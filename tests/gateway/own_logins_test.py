@@ -63,7 +63,8 @@ class OwnLogins(GatewayTest):
 
     def test_a_misnamed_credential_does_not_make_two_users_one(self):
         for name in {"cookie": "_forum_session"}, {"header": "X-Forum"}:
-            self.start(callers={"users": {"type": "credential-bound", **name}}, routes={"orders": route(caller="users")})
+            self.start(callers={"users": {"type": "credential-bound", **name}},
+                       routes={"orders": route(caller="users")})
             first = self.assert_fresh(self.post(headers={"Cookie": "Forum=ada"}))
             for other in {"Cookie": "Forum=bob"}, {}:
                 self.assert_problem(self.post(headers=other), 409, "other-credential")
