@@ -95,7 +95,7 @@ class Binding(GatewayTest):
 
     def insert_recorded_requests(self) -> None:
         self.configure(store="sqlite")
-        migration = self.run_program(NEBIS, "migrate", "--config", "nebis.yaml")
+        migration = self.run_program(NEBIS, "migrate", "up", "--config", "nebis.yaml")
         self.assertEqual(migration.returncode, 0, migration.stderr)
         now = int(time.time() * 1000)
         with contextlib.closing(sqlite3.connect(self.folder / "records.db")) as database, database:
