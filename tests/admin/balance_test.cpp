@@ -21,8 +21,6 @@ using namespace std::chrono_literals;
 
 class Balancing : public BulkTest {
 protected:
-    using BulkTest::BulkTest;
-
     static StoreMillis now() {
         const auto time = std::chrono::system_clock::now().time_since_epoch();
         return std::chrono::duration_cast<std::chrono::milliseconds>(time).count();
@@ -57,25 +55,7 @@ protected:
     const std::string known_ = "SO-1001,10.00,PAID\nSO-1004,40.00,PAID\n";
 };
 
-class BalancingWithNewDefaults : public Balancing {
-protected:
-    BalancingWithNewDefaults() : Balancing("0.5") {}
-};
-
-TEST_F(Balancing, AScriptThatKnowsItsCountMayUseAFileOfOnlyOpenRecords) {
-    send_four();
-    Request request = statement("SO-1002,12.50,PAID\n");
-    EXPECT_EQ(groups(request), "SO-1002 | SO-1003:missing-payments |");
-    request.expected_to_free = 1;
-    EXPECT_EQ(groups(request), "SO-1002 | | SO-1003");
-    EXPECT_THAT(plan(admin_, request).value().warnings, ::testing::Contains(HasSubstr("may be incomplete")));
-
-    request = statement("SO-1001,10.00,PAID\nSO-1002,12.50,PAID\n");
-    request.expected_to_free = 1;
-    EXPECT_EQ(groups(request), "SO-1002 | SO-1003:missing-payments |");
-}
-
-TEST_F(BalancingWithNewDefaults, ACountDoesNotReplaceTheKnownPayments) {
+TEST_F(Balancing, ACountDoesNotReplaceTheKnownPayments) {
     send_four();
     Request request = statement("SO-1002,12.50,PAID\n");
     request.expected_to_free = 1;

@@ -12,13 +12,12 @@ namespace nebis::bulk {
 
 class BulkTest : public ::testing::Test {
 protected:
-    explicit BulkTest(const std::string& defaults = "0.2") : engine_(open_engine(defaults)) {}
+    BulkTest() : engine_(open_engine()) {}
 
-    static Engine open_engine(const std::string& defaults) {
+    static Engine open_engine() {
         OpenOptions options;
         options.sets = {"datasources.primary.driver=memory",
                         "scheduler-enabled=false",
-                        "defaults=" + defaults,
                         "operations.pay.business-fields.order=#body.order",
                         "operations.pay.business-fields.amount=#body.amount",
                         "operations.pay.business-fields.customer=#body.customer"};

@@ -7,6 +7,7 @@
 #include "nebis/sqlite.hpp"
 #include "nebis/starter.hpp"
 #include "payload/record_details.hpp"
+#include "support/old_record.hpp"
 #include "support/temporary_folder.hpp"
 
 #include <gmock/gmock.h>
@@ -90,14 +91,14 @@ TEST_F(RecordDetailsTest, InvalidFieldsAreRefusedAtStart) {
     EXPECT_THAT(error_of(many), HasSubstr("at most 8"));
 }
 
-TEST_F(RecordDetailsTest, OldDefaultsAndNeverStoreOnlyDigests) {
+TEST_F(RecordDetailsTest, NeverStoresOnlyDigestsAndBusinessFields) {
     {
-        const Engine engine = open({"operations.b.store-details=never", "operations.b.business-fields.n=#body.n"});
+        const Engine engine = open({"store-details=never", "operations.b.business-fields.n=#body.n"});
         EXPECT_FALSE(run(engine, payment("{}")).readable);
         EXPECT_EQ(run(engine, payment(R"({"n":"SO-1"})"), {.operation = "b"}).fields, (Fields{{"n", "SO-1"}}));
     }
     EXPECT_THAT(stored_bytes(), testing::AllOf(HasSubstr("SO-1"), Not(HasSubstr("auth0")), Not(HasSubstr("path="))));
-    EXPECT_EQ(run(open({"defaults=0.3"}), payment("{}"), {.operation = "c"}).caller, "auth0|ada");
+    EXPECT_EQ(run(open(), payment("{}"), {.operation = "c"}).caller, "auth0|ada");
 }
 
 TEST_F(RecordDetailsTest, CredentialsAndRedactedValuesAreNotStored) {
@@ -157,16 +158,21 @@ TEST_F(RecordDetailsTest, ABodyIsNotTakenForDetails) {
 }
 
 TEST_F(RecordDetailsTest, ATakeOverUnderAnOlderHashSchemeKeepsTheFields) {
-    const Engine old = open({"request-hash-scheme=2"});
-    const Request request = payment(R"({"n":1})");
-    (void)old.run(old.operation({.operation = "pay"}).value(), request,
-                  Handler([](const Request&, Execution&) -> Response { throw NotExecuted("closed"); }));
-    EXPECT_EQ(run(open({"business-fields.n=#body.n"}), request).fields, (Fields{{"n", "1"}}));
+    const auto store = sqlite::store({.path = folder_.file("records.db"), .create_schema = true});
+    const Engine engine = open({"business-fields.n=#body.n"});
+    ASSERT_TRUE(engine.operation({.operation = "pay"}));
+    test::insert(*store, {.trace_id = "sha256:f3921e94d4419a61feb86bf4916510f27a4dd87bddda206a776a60018e85f1fd",
+                          .operation = "pay",
+                          .status = RecordStatus::fail,
+                          .request_hash = test::recorded_hash(2, "d2364c8aa547b1d222d35a57d7802d10475ebf4ad179d97e04784cce5d678b99")});
+    const RecordView taken_over = run(engine, payment(R"({"n":1})"));
+    EXPECT_EQ(taken_over.record.attempts, 2U);
+    EXPECT_EQ(taken_over.fields, (Fields{{"n", "1"}}));
 }
 
 TEST_F(RecordDetailsTest, AKeyLongerThanAListsBytesIsShown) {
     const std::string key(4090, 'k');
-    EXPECT_EQ(run(open({"defaults=0.3"}), payment('"' + key + '"'), {.operation = "pay", .key = "#body"}).key, key);
+    EXPECT_EQ(run(open(), payment('"' + key + '"'), {.operation = "pay", .key = "#body"}).key, key);
 }
 
 TEST_F(RecordDetailsTest, AtomicFunctionsSealTheirFields) {

@@ -29,7 +29,6 @@ protected:
         parts.store = store_;
         parts.options.background = false;
         parts.options.sets = sets;
-        parts.options.sets.emplace_back("defaults=0.5");
         parts.log = [](const std::string&) {};
         return Engine::make(std::move(parts)).value();
     }

@@ -22,8 +22,8 @@ TEST(LibrarySenders, pass_the_common_cases) {
     const Engine engine =
         Engine::make({.store = memory::store(),
                       .configuration =
-                          "nebis: {idempotent: {defaults: 0.4, duplicate-handler: wait, wait-millis: 30s, "
-                          "operations: {order4: {local-cache-millis: 0}, known4: {local-cache-millis: 0}}}}",
+                          "nebis: {idempotent: {duplicate-handler: wait, wait-millis: 30s, "
+                          "operations: {order: {local-cache-millis: 0}, known: {local-cache-millis: 0}}}}",
                       .options = {.sets = {}, .use_environment = false}})
             .value();
     std::atomic<int> runs{0};
@@ -32,16 +32,11 @@ TEST(LibrarySenders, pass_the_common_cases) {
         if (request.body.find("slow") != std::string::npos) std::this_thread::sleep_for(std::chrono::milliseconds(300));
         return Reply{201, "run " + std::to_string(++runs)};
     };
-    for (const auto& [minor, defaults] : {std::pair("3", DefaultsVersion::v0_3), std::pair("4", DefaultsVersion::v0_4)})
-        for (Policy policy : {Policy{.operation = "content"}, Policy{.operation = "public", .scope = Scope::shared},
+    for (const Policy& policy : {Policy{.operation = "content"}, Policy{.operation = "public", .scope = Scope::shared},
                               Policy{.operation = "order", .key = "#body.order"},
                               Policy{.operation = "keyed", .key = header("Idempotency-Key")},
-                              Policy{.operation = "known", .key = header("Idempotency-Key")}}) {
-            const std::string route = std::string("/v") + minor + "/" + policy.operation;
-            policy.operation += minor;
-            policy.defaults = defaults;
-            server.post(route, policy, run_order);
-        }
+                              Policy{.operation = "known", .key = header("Idempotency-Key")}})
+        server.post("/" + policy.operation, policy, run_order);
     ASSERT_TRUE(server.start());
     const std::string command =
         "'" NEBIS_SOURCE_DIR "/tests/bindings/sender_cases.py' " + std::to_string(server.port());
@@ -50,7 +45,6 @@ TEST(LibrarySenders, pass_the_common_cases) {
 
 TEST(LibrarySenders, a_settled_response_goes_only_to_the_sender_that_claimed_the_key) {
     const Engine engine = Engine::make({.store = memory::store(),
-                                        .configuration = "nebis: {idempotent: {defaults: 0.4}}",
                                         .options = {.sets = {}, .use_environment = false}})
                               .value();
     const Operation order = engine.operation({.operation = "order", .key = "#body.item"}).value();

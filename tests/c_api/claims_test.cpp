@@ -15,8 +15,7 @@ protected:
     void SetUp() override {
         const std::string& address = server_.server().address();
         program_.emplace(
-            "lock-expire-millis: 60000\n  budget-millis: 20000\n  table-name: claims\n  defaults: '0.4'\n  scope: "
-            "public",
+            "lock-expire-millis: 60000\n  budget-millis: 20000\n  table-name: claims\n  scope: public",
             server_.either("{url: 'postgres://app:app-secret@" + address + "/postgres'",
                            "{url: 'mysql://nebis:app-secret@" + address + "/app', require-durable-commits: false") +
                 ", create-schema: true, connect-timeout-millis: 10000}");
@@ -61,7 +60,7 @@ protected:
     Answer run_native() const {
         const SqlDatabase database = server_.database({.statement_timeout = std::chrono::seconds(20)});
         Engine::Parts parts{.store = database.store("claims")};
-        parts.options.sets = {"defaults=0.4", "scope=public", "lock-expire-millis=60000", "budget-millis=20000",
+        parts.options.sets = {"scope=public", "lock-expire-millis=60000", "budget-millis=20000",
                               "table-name=claims"};
         const Engine engine = Engine::make(std::move(parts)).value();
         Policy policy{.operation = "payInside", .key = "#order"};

@@ -40,7 +40,7 @@ protected:
         return action_of(delivery) == NEBIS_PARK ? text(nebis_get_decision(delivery.get())->headers->value) : "";
     }
 
-    Program program_{"defaults: '0.4'\n  brokers: {rabbitmq: {retry: {max-attempts: 3, min-delay-millis: 600000}}}"};
+    Program program_{"brokers: {rabbitmq: {retry: {max-attempts: 3, min-delay-millis: 600000}}}"};
     nebis_operation* operation_ = nullptr;
     nebis_consumer* consumer_ = nullptr;
     nebis_message message_{};

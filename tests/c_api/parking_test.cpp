@@ -63,7 +63,7 @@ protected:
 
 TEST_P(Parking, by_the_processor) {
     const TemporaryFolder folder;
-    const Engine engine = sqlite_engine(folder, "defaults: '0.4'").value();
+    const Engine engine = sqlite_engine(folder).value();
     Policy policy{.operation = "pay"};
     const auto run = [this] {
         const Ends what = next_run();

@@ -84,8 +84,7 @@ inline void finish(const Call& call, const nebis_result& with) { must(nebis_fini
 class Program {
 public:
     explicit Program(const std::string& settings = {}, const std::string& store = "{driver: memory}") {
-        std::string yaml = "nebis:\n idempotent:\n  datasources: {primary: " + store + "}\n  " + settings + "\n";
-        if (settings.find("defaults:") == std::string::npos) yaml += "  defaults: '0.4'\n";
+        const std::string yaml = "nebis:\n idempotent:\n  datasources: {primary: " + store + "}\n  " + settings + "\n";
         const nebis_options options{sizeof(options), nullptr, yaml.c_str(), nullptr,
                                     NEBIS_IGNORE_ENVIRONMENT | NEBIS_QUEUE_LOG};
         nebis_engine* opened = nullptr;

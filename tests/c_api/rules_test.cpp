@@ -75,15 +75,15 @@ TEST(CCredentials, only_a_token_of_the_application_can_be_listed) {
                 ElementsAre("Location", "X-Auth-Token", "X-Shop"));
 }
 
-TEST(CHttpRules, only_listed_headers_are_stored) {
-    const Program program("defaults: '0.2'");
+TEST(CHttpRules, all_but_the_unsafe_headers_are_stored) {
+    const Program program;
     const Call first = begin(program.add(), "1");
     EXPECT_THAT(error_of([&] { finish(first, login(0, NEBIS_HTTP_RULES)); }), HasSubstr("200 to 599"));
     finish(first, login(201, NEBIS_HTTP_RULES));
     EXPECT_THAT(header_names(http_response(first)), testing::IsSupersetOf({"set-cookie", "X-Shop"}));
-    EXPECT_THAT(header_names(inspect(program.add(), "1")->response), ElementsAre("Location"));
+    EXPECT_THAT(header_names(inspect(program.add(), "1")->response), ElementsAre("Location", "X-Shop"));
     EXPECT_THAT(header_names(http_response(begin(program.add(), "1"))),
-                ElementsAre("Location", "Idempotency-Replayed", "X-Request-Id"));
+                ElementsAre("Location", "X-Shop", "Idempotency-Replayed", "X-Request-Id"));
 }
 
 TEST(CHttpRules, the_status_decides_what_happens_to_the_record) {

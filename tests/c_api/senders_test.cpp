@@ -61,48 +61,5 @@ TEST(CRules, make_problem_documents) {
     EXPECT_EQ(document, nullptr);
 }
 
-TEST(CRules, read_every_spelling_of_the_defaults) {
-    for (const char* spelling : {"0.3", "0.3.0", "v0.3", "\"0.3\"", " 0.30"})
-        EXPECT_EQ(nebis_parse_defaults(bytes(spelling)), NEBIS_DEFAULTS_0_3) << spelling;
-    EXPECT_EQ(nebis_parse_defaults(bytes("0.2")), NEBIS_DEFAULTS_0_2);
-    EXPECT_EQ(nebis_parse_defaults(bytes("0.4")), NEBIS_DEFAULTS_0_4);
-    EXPECT_EQ(nebis_parse_defaults(bytes("0.5")), NEBIS_DEFAULTS_0_5);
-    EXPECT_EQ(nebis_parse_defaults(bytes("0.6")), NEBIS_DEFAULTS_0_6);
-    EXPECT_EQ(nebis_parse_defaults(bytes("latest")), NEBIS_DEFAULTS_INVALID);
-}
-
-TEST(CRules, an_unenforced_rule_counts_every_case_and_limits_its_log_lines) {
-    using testing::HasSubstr;
-    const Program program("defaults: '0.2'");
-    auto* const pay = program.add();
-    must(nebis_report_unenforced_rule(pay, "scopes_business_keys", {}));
-    for (int i = 0; i < 1000; ++i) must(nebis_report_unenforced_rule(pay, "requires_effects", bytes("pay()")));
-    must(nebis_report_unenforced_rule(pay, "refuses_shared_operation", bytes("the last case")));
-
-    char* given = nullptr;
-    std::vector<std::string> lines;
-    for (std::string line; line.find("the last case") == std::string::npos; line = taken(given)) {
-        if (line.find(R"("rule":)") != std::string::npos) lines.push_back(line);
-        must(nebis_next_log(program.get(), 60'000, &given));
-    }
-    EXPECT_GE(lines.size(), 100U);
-    EXPECT_LT(lines.size(), 1000U);
-    for (const char* part :
-         {R"("level":"warn")", R"("operation":"pay")", R"("rule":"requires_effects")", "pay()", "defaults: 0.4"})
-        EXPECT_THAT(lines, testing::Each(HasSubstr(part)));
-    must(nebis_metrics(program.get(), &given));
-    const std::string metrics = taken(given);
-    EXPECT_THAT(metrics, HasSubstr(R"(nebis_unenforced_total{operation="pay",rule="requires_effects"} 1000)"));
-    EXPECT_THAT(metrics, HasSubstr(R"(nebis_unenforced_total{operation="pay",rule="scopes_business_keys"} 1)"));
-}
-
-TEST(CRules, a_report_needs_an_operation_and_a_known_rule) {
-    const Program program;
-    auto* const pay = program.add({"defaults=0.5"});
-    EXPECT_EQ(nebis_report_unenforced_rule(pay, "no_such_rule", {}), NEBIS_MISUSE);
-    EXPECT_EQ(nebis_report_unenforced_rule(pay, nullptr, {}), NEBIS_MISUSE);
-    EXPECT_EQ(nebis_report_unenforced_rule(nullptr, "requires_effects", {}), NEBIS_MISUSE);
-}
-
 }  // namespace
 }  // namespace nebis::test::c

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Structs of earlier and later headers. tests/compat/run-c runs programs that were compiled with an earlier one.
+// Structs of earlier and later headers.
 #include "program.hpp"
 
 #include <cstddef>
@@ -7,16 +7,28 @@
 namespace nebis::test::c {
 namespace {
 
-TEST(CSizes, members_beyond_the_size_count_as_zero) {
+TEST(CSizes, a_struct_that_is_shorter_than_in_version_7_is_refused) {
+    using testing::HasSubstr;
     const Program program;
     nebis_request request = request_for("1");
-    request.size = offsetof(nebis_request, parameters);
-    request.parameter_count = 1'000'000;
-    const Call call = begin(program.add(), request);
+    for (const std::size_t size : {offsetof(nebis_request, parameters), sizeof request - sizeof(void*)}) {
+        request.size = size;
+        EXPECT_THAT(error_of([&] { begin(program.add(), request); }), HasSubstr("request.size"));
+    }
+
+    nebis_message message{};
+    message.size = offsetof(nebis_message, origin);
+    request.size = sizeof request;
+    request.message = &message;
+    EXPECT_THAT(error_of([&] { begin(program.add(), request); }), HasSubstr("request.message.size"));
+
+    const Call call = begin(program.add(), "1");
     nebis_result paid = result("paid");
-    paid.size = offsetof(nebis_result, flags);
-    paid.flags = ~std::uint64_t{0};
-    finish(call, paid);
+    for (const std::size_t size : {offsetof(nebis_result, flags), offsetof(nebis_result, step_id)}) {
+        paid.size = size;
+        EXPECT_THAT(error_of([&] { finish(call, paid); }), HasSubstr("result.size"));
+    }
+    finish(call, result("paid"));
     EXPECT_EQ(text(answer(call).response.body), "paid");
 }
 

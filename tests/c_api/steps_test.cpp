@@ -21,7 +21,7 @@ protected:
         return begin(step, request);
     }
 
-    Program program_{"defaults: '0.5'\n  scheduler-interval-millis: 200\n  lock-expire-millis: 4000"};
+    Program program_{"scheduler-interval-millis: 200\n  lock-expire-millis: 4000"};
     nebis_operation* checkout_ = program_.add({"steps=charge,ship,refund"}, "checkout");
     nebis_operation *charge_ = add_step("checkout.charge"), *ship_ = add_step("checkout.ship"),
                     *refund_ = add_step("checkout.refund");

@@ -146,14 +146,13 @@ TEST_P(CAtomic, the_record_settles_a_commit_in_doubt) {
 
 TEST_P(CAtomic, a_failure_runs_again_and_a_refusal_is_replayed) {
     const nebis_result failure = result("broken", NEBIS_UNLISTED), refusal = result("no funds", NEBIS_REJECTED);
-    nebis_operation* const old = program().add({"mode=atomic", "defaults=0.2"}, "old");
-    EXPECT_TRUE(runs(begin(old, "1")));  // freed without an ending
-    must(nebis_end_transaction(begin(old, "1").get(), NEBIS_ROLLED_BACK, &failure));
-    const Call call = begin(old, "1");
+    EXPECT_TRUE(runs(begin(pay(), "1")));  // freed without an ending
+    must(nebis_end_transaction(begin(pay(), "1").get(), NEBIS_ROLLED_BACK, &failure));
+    const Call call = begin(pay(), "1");
     ASSERT_TRUE(runs(call));
     EXPECT_EQ(nebis_finish(call.get(), &refusal), NEBIS_MISUSE);
     must(nebis_end_transaction(call.get(), NEBIS_ROLLED_BACK, &refusal));
-    EXPECT_TRUE(answer(begin(old, "1")).rejected);
+    EXPECT_TRUE(answer(begin(pay(), "1")).rejected);
 }
 
 TEST_P(CAtomic, an_unknown_outcome_holds_the_key_despite_the_rollback) {
@@ -263,7 +262,7 @@ protected:
 
 private:
     Program program_;
-    nebis_operation* pay_ = program_.add({"own-transaction=true", "defaults=0.5"});
+    nebis_operation* pay_ = program_.add({"own-transaction=true"});
 };
 
 TEST_F(CGlobalTransaction, nothing_is_replayed_before_the_commit_and_a_rollback_runs_again) {

@@ -56,34 +56,5 @@ TEST(Documents, every_configuration_they_show_is_accepted) {
     fs::remove_all(folder);
 }
 
-TEST(Documents, shipped_configurations_set_the_current_defaults) {
-    // A section of settings in YAML or C++ source, and the line that follows it.
-    const std::regex section(R"((?:^|\n) *idempotent:\n *([^\n]*))");
-    const std::regex flow_section(R"(idempotent: \{(?!defaults: "?0\.7))");
-    const std::regex command(R"(gateway(?: |", ")--(?:listen|upstream|demo))");
-    const fs::path root = NEBIS_SOURCE_DIR;
-    std::vector<fs::path> files{root / "README.md", root / "README.zh.md"};
-    for (const auto* folder : {"deploy", "examples", "docs"})
-        for (auto entry = fs::recursive_directory_iterator(root / folder); entry != fs::end(entry); ++entry) {
-            if (entry->path().filename() == "target") entry.disable_recursion_pending();  // Maven's output
-            // The upgrade pages also show files that an older release must read.
-            if (entry->is_regular_file() && !entry->path().filename().string().starts_with("upgrade"))
-                files.push_back(entry->path());
-        }
-    int sections = 0;
-    for (const fs::path& file : files) {
-        if (file.extension() == ".png" || file.extension() == ".json") continue;
-        const std::string text = text_of(file);
-        for (std::sregex_iterator at(text.begin(), text.end(), section), end; at != end; ++at, ++sections)
-            EXPECT_TRUE((*at)[1].str().starts_with("defaults: \"0.7\"")) << file << " must first set the defaults";
-        EXPECT_FALSE(std::regex_search(text, flow_section)) << file << " must first set the defaults";
-        if (file.extension() == ".md" || file.filename() == "Dockerfile") {
-            const std::string starts = std::regex_replace(text, std::regex("init gateway"), "init");
-            EXPECT_FALSE(std::regex_search(starts, command)) << file << " must start the gateway with --defaults 0.7";
-        }
-    }
-    EXPECT_GE(sections, 40);
-}
-
 }  // namespace
 }  // namespace nebis

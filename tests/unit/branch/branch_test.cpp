@@ -61,17 +61,6 @@ bool apply_to_model(BranchPhase phase, std::string& effects, bool& cancelled) {
     return true;
 }
 
-TEST_F(Branches, every_phase_has_the_defaults_of_the_policy) {
-    const Engine shared = engine();
-    BranchDefinition stock = definition();
-    stock.policy.defaults = DefaultsVersion::v0_3;
-    ASSERT_TRUE(Branch::open(shared, stock));
-    for (const std::string phase : {"try", "decision", "confirm", "cancel"})
-        EXPECT_EQ(shared.operation({.operation = "stock." + phase, .key = header("Branch-Key")}).value().defaults(),
-                  DefaultsVersion::v0_3)
-            << phase;
-}
-
 TEST_F(Branches, every_order_of_five_calls_on_two_instances_follows_the_rules) {
     const std::array instances{open(), open()};
     for (int order = 0; order < 3 * 3 * 3 * 3 * 3; ++order) {

@@ -3,6 +3,7 @@
 
 #include "nebis/local.hpp"
 #include "nebis/memory.hpp"
+#include "support/old_record.hpp"
 #include "support/temporary_folder.hpp"
 
 #include <gmock/gmock.h>
@@ -138,12 +139,16 @@ TEST_F(Configured, a_reload_that_changes_a_key_rule_replaces_nothing) {
 
 TEST_F(Configured, a_binding_is_part_of_the_hash_and_not_of_the_key) {
     const std::string alice(32, 'a'), bob(32, 'b');
-    for (const std::string scheme : {"2", "3"}) {
-        const auto keys = "  request-hash-scheme: " + scheme + "\n  table-name: scheme_" + scheme + "\n";
-        const auto engine = Engine::open(load(keys).value(), drivers_).value();
+    const auto of_scheme_2 = test::recorded_hash(2, "3db2db3197386d4a1b4a7a35ac8123be61616161616161616161616161616161");
+    for (const bool has_old_record : {false, true}) {
+        const auto store = memory::store();
+        const auto engine = Engine::make({.store = store, .options = {.sets = {}, .use_environment = false}}).value();
         const auto operation = engine.operation(policies_[0]).value();
         EXPECT_EQ(engine.trace_id(operation, order(alice)).value(), engine.trace_id(operation, order(bob)).value());
-        EXPECT_EQ(engine.run(operation, order(alice), handler_).outcome, Outcome::fresh);
+        if (has_old_record)
+            test::insert(*store, {.trace_id = "||a|key-1", .operation = "a", .request_hash = of_scheme_2, .response = Response{201, {}, "1"}});
+        else
+            EXPECT_EQ(engine.run(operation, order(alice), handler_).outcome, Outcome::fresh);
         for (int repeat = 0; repeat < 3; ++repeat) {  // the later ones meet the cached hash
             EXPECT_EQ(engine.run(operation, order(alice), handler_).outcome, Outcome::replayed);
             EXPECT_EQ(engine.run(operation, order(bob), handler_).outcome, Outcome::mismatch);

@@ -81,11 +81,9 @@ TEST_F(ScheduleTimeZone, an_explicit_zone_ignores_the_machine) {
     EXPECT_EQ(next_run("0 0 2 * * ?", "2026-03-04 12:00", "-03:30"), "2026-03-05 05:30");
 }
 
-TEST_F(ScheduleTimeZone, the_default_depends_on_defaults) {
-    EXPECT_EQ(loaded("").scheduler.time_zone, "UTC");
-    EXPECT_EQ(loaded("operations: {pay: {defaults: 0.3}}").scheduler.time_zone, "UTC");
-    EXPECT_EQ(loaded("defaults: 0.3").scheduler.time_zone, "local");
-    EXPECT_EQ(loaded("defaults: 0.3\nscheduler-time-zone: UTC").scheduler.time_zone, "UTC");
+TEST_F(ScheduleTimeZone, the_default_is_local_time) {
+    EXPECT_EQ(loaded("").scheduler.time_zone, "local");
+    EXPECT_EQ(loaded("scheduler-time-zone: UTC").scheduler.time_zone, "UTC");
     EXPECT_EQ(loaded("scheduler-time-zone: local").scheduler.time_zone, "local");
 }
 

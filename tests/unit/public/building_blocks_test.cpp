@@ -70,7 +70,7 @@ protected:
     sqlite::Database db_{sqlite::Options{.path = folder_.file("shop.db"), .create_schema = true}};
     Engine engine_ =
         Engine::make({.store = sqlite::store(db_, "records"),
-                      .configuration = "nebis.idempotent: {defaults: '0.4', budget-millis: 20s, lock-expire-millis: "
+                      .configuration = "nebis.idempotent: {budget-millis: 20s, lock-expire-millis: "
                                        "60s, http.mismatch-status: 409, limits.local-cache-bytes: 0}",
                       .log = [](const auto&) {}})
             .value();

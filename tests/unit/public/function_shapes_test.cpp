@@ -65,7 +65,6 @@ protected:
     }
 
     nebis::Engine engine_ = nebis::Engine::make({.store = nebis::memory::store(),
-                                                 .configuration = "nebis.idempotent.defaults: '0.5'",
                                                  .log = [](const auto&) {}})
                                 .value();
     int runs_ = 0;

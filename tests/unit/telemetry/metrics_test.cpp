@@ -3,7 +3,6 @@
 #include "telemetry/metrics.hpp"
 
 #include "telemetry/consumer_metrics.hpp"
-#include "telemetry/unenforced_rules.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -44,7 +43,6 @@ void fill(Metrics& metrics) {
     primary.clock_skew_millis.set(0);
     primary.cleanup_lag_millis.set(0);
     consumer_metrics(metrics, "pay");
-    unenforced_rule(pay, "parks_expired_messages");
     metrics.instance().canary_success.set(0);
     metrics.instance().canary_time.set(0);
 }

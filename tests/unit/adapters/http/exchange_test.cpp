@@ -305,6 +305,18 @@ TEST(HttpExchange, C22_statuses_are_sorted_by_what_they_say_about_the_effect) {
     EXPECT_EQ(certainty_of({503, "", {{"retry-after", "5"}}}), Certainty::not_executed);
 }
 
+TEST(HttpExchange, a_default_presentation_stores_all_but_the_unsafe_headers) {
+    Response stored;
+    ran({201, "made", {{"X-Shop", "7"}, {"Set-Cookie", "sid=1"}}}, outcome(Outcome::fresh), &stored, Presentation{});
+    EXPECT_EQ(Seen{stored}.header("X-Shop"), "7");
+    EXPECT_EQ(Seen{stored}.header("Set-Cookie"), "-");
+}
+
+TEST(HttpExchange, a_default_presentation_releases_the_key_after_a_4xx_with_retry_after) {
+    EXPECT_EQ(Presentation{}.certainty({403, "", {{"Retry-After", "5"}}}), Certainty::not_executed);
+    EXPECT_EQ(Presentation{}.certainty({403}), Certainty::done);
+}
+
 TEST(HttpExchange, C22_unkept_replies_reach_their_caller_and_no_one_else) {
     const auto seen = ran({503, "later", {{"Retry-After", "5"}, {"X-Own", "1"}}});
     EXPECT_EQ(seen.response.status, 503);

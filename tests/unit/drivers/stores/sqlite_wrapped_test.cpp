@@ -55,7 +55,7 @@ TEST_F(SqliteWrapped, an_unknown_outcome_holds_the_key_with_either_claim) {
 }
 
 TEST_F(SqliteWrapped, a_body_that_stops_at_the_end_of_its_lease_frees_the_key) {
-    const Engine with = engine("nebis: {idempotent: {defaults: 0.5, budget-millis: 9000}}");
+    const Engine with = engine("nebis: {idempotent: {budget-millis: 9000}}");
     const auto body = [](int id, sqlite3*, Execution& execution) {
         if (execution.attempt() == 1) execution.state()->lose();
         execution.check();
@@ -67,7 +67,7 @@ TEST_F(SqliteWrapped, a_body_that_stops_at_the_end_of_its_lease_frees_the_key) {
 }
 
 TEST_F(SqliteWrapped, an_atomic_step_with_an_unknown_outcome_does_not_run_again) {
-    const Engine with = engine("nebis: {idempotent: {defaults: 0.5, budget-millis: 9000}}");
+    const Engine with = engine("nebis: {idempotent: {budget-millis: 9000}}");
     Policy checkout{.operation = "checkout", .key = "#id"};
     checkout.steps = {"charge"};
     const auto charge = with.step(checkout, {.operation = "charge"}, sqlite::atomic(database_, [this](sqlite3*) -> int {

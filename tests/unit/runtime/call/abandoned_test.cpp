@@ -93,7 +93,7 @@ TEST_F(Abandoned, an_unrelated_exception_does_not_refuse_a_paid_request) {
 }
 
 TEST_F(Abandoned, a_redacted_request_is_never_run) {
-    deploy("defaults: 0.5, store-request: true, redact: [/card]");
+    deploy("store-request: true, redact: [/card]");
     abandon([](const AbandonedRequest& request) {
         EXPECT_FALSE(request.can_resume);
         return AbandonedAction::resume;
@@ -116,7 +116,7 @@ TEST_F(Abandoned, a_question_about_an_earlier_attempt_is_dropped) {
 TEST_F(Abandoned, the_scheduler_resumes_a_wrapped_function_with_its_arguments) {
     policy_.key = "#order";
     store_ = memory::store({.clock = clock_});
-    deploy("defaults: 0.5, scheduler-interval-millis: 200");
+    deploy("scheduler-interval-millis: 200");
     const auto checkout = engine_.idempotent(policy_, args("order", "address"),
                                              [this](long order, std::string_view address, Execution& request) {
                                                  call("bankA", request, std::to_string(order));
@@ -145,11 +145,6 @@ TEST_F(Abandoned, the_status_of_a_resumed_route_decides_whether_it_ends) {
     status = 201;
     EXPECT_EQ(ask(), RecordStatus::success);
     EXPECT_THAT(effects_, ElementsAre("bankA", "ship"));
-}
-
-TEST_F(Abandoned, it_needs_the_rules_for_steps) {
-    deploy("defaults: 0.4");
-    EXPECT_THAT([&] { abandon(refunding_); }, testing::ThrowsMessage<IdempotentException>(HasSubstr("defaults: 0.5")));
 }
 
 TEST_F(Abandoned, the_pause_doubles_up_to_an_hour) {

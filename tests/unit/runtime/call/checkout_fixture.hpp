@@ -20,7 +20,7 @@ protected:
     CheckoutFixture() { deploy(); }
 
     /// Starts a new instance. `settings` are members of `idempotent`, in YAML flow style.
-    void deploy(const std::string& settings = "defaults: 0.5", const Names& without = {}) {
+    void deploy(const std::string& settings = {}, const Names& without = {}) {
         steps_.clear();
         engine_ = Engine::make({.store = store_,
                                 .configuration = "nebis: {idempotent: {local-cache-millis: 0, " + settings + "}}",

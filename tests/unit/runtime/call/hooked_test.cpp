@@ -241,16 +241,9 @@ TEST_F(HookedHold, follows_on_unknown) {
     }
 }
 
-TEST_F(HookedHold, is_not_made_by_the_defaults_of_0_4) {
-    engine = engine_on(records, "nebis: {idempotent: {defaults: 0.4}}");
-    use({.operation = "old"});
-    fail_with(OutcomeUnknown("the bank did not answer"));
-    EXPECT_EQ(run().outcome, Outcome::fresh);
-}
-
 TEST_F(HookedHold, is_neither_made_nor_logged_for_what_the_rollback_undoes) {
     const auto failures = std::make_shared<std::atomic<int>>(0);
-    Engine::Parts parts{.store = records, .configuration = "nebis: {idempotent: {defaults: 0.5}}"};
+    Engine::Parts parts{.store = records};
     parts.options.use_environment = false;
     parts.log = [failures](const std::string& line) {
         EXPECT_EQ(line.find("UNKNOWN"), std::string::npos) << line;

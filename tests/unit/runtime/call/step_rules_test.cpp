@@ -56,23 +56,6 @@ protected:
         ASSERT_TRUE(
             runtime::settle_record(target, stored(target.trace_id), {kind, {200, {}, "settled"}}, "test").value());
     }
-    /// Takes the record over as release 0.4.0 does, which writes no journal, and dies.
-    void drop_journal() {
-        const Record left = stored(record().trace_id);
-        const std::string details = left.request_body.substr(0, left.request_body.find("\tjournal=")) + "\n";
-        BeginRequest claim;
-        claim.trace_id = left.trace_id;
-        claim.operation = left.operation;
-        claim.request_hash = left.request_hash;
-        claim.request_snapshot = details;
-        claim.lease_millis = 1;
-        claim.take_over_unknown = true;
-        Result<BeginOutcome> begun = BeginOutcome();
-        const auto session = store_->open(runtime::admin_deadline()).value();
-        session->begin({&claim, 1}, {&begun, 1}, runtime::admin_deadline());
-        clock_.advance(std::chrono::seconds(1));
-        ASSERT_EQ(session->recover({}, runtime::admin_deadline()).value().size(), 1U);
-    }
 };
 
 TEST_F(StepRules, a_caught_failure_is_replayed_with_its_type) {
@@ -119,13 +102,13 @@ TEST_F(StepRules, a_nested_failure_ends_the_request_at_once) {
     EXPECT_EQ(run(refunding([] { std::throw_with_nested(std::logic_error("sorry")); })), "refused");
 }
 
-TEST_F(StepRules, another_exception_ends_the_request_only_if_it_repeats_and_is_not_temporary) {
+TEST_F(StepRules, another_exception_does_not_end_the_request_while_an_effect_stands) {
     fail_once("ship");
     const Program timing_out = refunding([] { throw std::system_error(std::make_error_code(std::errc::timed_out)); });
     for (int attempt = 0; attempt < 3; ++attempt) EXPECT_EQ(run(timing_out), "unfinished");
     const Program apologizing = refunding([] { throw std::logic_error("sorry"); });
-    EXPECT_EQ(run(apologizing), "unfinished");
-    EXPECT_EQ(run(apologizing), "refused");
+    for (int attempt = 0; attempt < 3; ++attempt) EXPECT_EQ(run(apologizing), "unfinished");
+    EXPECT_THAT(effects_, ElementsAre("bankA", "refund"));
 }
 
 TEST_F(StepRules, no_step_starts_and_nothing_ends_the_request_while_a_step_is_unknown) {
@@ -157,8 +140,8 @@ TEST_F(StepRules, a_retry_that_differs_is_stopped_until_it_is_the_same_again) {
     EXPECT_EQ(run(line({"parcel"})), "stopped");
     EXPECT_EQ(run(line({})), "stopped");
     EXPECT_EQ(run([&](const Execution& request) { return call("bankA", request, "120"); }), "stopped");
-    deploy("defaults: 0.4", {"bankA"});
-    EXPECT_EQ(run(line({"bankB"})), "stopped") << "the rules stay with the record";
+    deploy({}, {"bankA"});
+    EXPECT_EQ(run(line({"bankB"})), "stopped") << "the step may have been renamed";
     deploy();
     EXPECT_EQ(run(line({"bankA", "ship"})), "done");
     EXPECT_THAT(effects_, ElementsAre("bankA", "ship"));
@@ -170,14 +153,6 @@ TEST_F(StepRules, a_step_can_name_the_arguments_that_count) {
     run([&](const Execution& request) { return charge(request, "100 at noon"); });
     EXPECT_EQ(run([&](const Execution& request) { return charge(request, "120 at noon"); }), "stopped");
     EXPECT_EQ(run([&](const Execution& request) { return charge(request, "100 at night"); }), "bankA100 at noon");
-}
-
-TEST_F(StepRules, earlier_defaults_count_what_the_rules_would_stop) {
-    deploy("defaults: 0.4");
-    interrupt("bankA");
-    run(line({"bankA"}));
-    EXPECT_EQ(run(line({"bankB"})), "done");
-    EXPECT_THAT(engine_.metrics(), HasSubstr(R"(rule="enforces_step_rules"} 1)"));
 }
 
 TEST_F(StepRules, nothing_waits_for_an_optional_step) {
@@ -243,16 +218,12 @@ TEST_F(StepRules, another_try_needs_no_declaration) {
 }
 
 TEST_F(StepRules, a_deploy_can_add_steps_and_remove_those_that_never_started) {
-    for (const std::string defaults : {"0.4", "0.5"}) {
-        request_ = request_with(defaults);
-        effects_.clear();
-        deploy("defaults: " + defaults, {"audit", "ship"});
-        interrupt("bankA");
-        run(line({"bankA"}));
-        deploy("defaults: " + defaults, {"refund"});
-        EXPECT_EQ(run(line({"audit", "bankA", "ship"})), "done");
-        EXPECT_THAT(effects_, ElementsAre("bankA", "audit", "ship"));
-    }
+    deploy({}, {"audit", "ship"});
+    interrupt("bankA");
+    run(line({"bankA"}));
+    deploy({}, {"refund"});
+    EXPECT_EQ(run(line({"audit", "bankA", "ship"})), "done");
+    EXPECT_THAT(effects_, ElementsAre("bankA", "audit", "ship"));
 }
 
 TEST_F(StepRules, a_lookup_needs_no_operator_and_a_new_request_has_new_keys) {
@@ -302,7 +273,7 @@ TEST_F(StepRules, a_started_step_whose_record_is_gone_is_held_unless_it_is_a_loo
 }
 
 TEST_F(StepRules, a_value_that_was_not_stored_stops_the_request) {
-    deploy("defaults: 0.5, max-response-bytes: 4");
+    deploy("max-response-bytes: 4");
     interrupt("reserve");
     run(line({"reserve"}));
     EXPECT_EQ(run(fallback<std::exception>("reserve")), "stopped");
@@ -320,55 +291,12 @@ TEST_F(StepRules, no_step_starts_without_its_journal_entry) {
     EXPECT_EQ(run(fallback<std::exception>()), "bankA") << "a locked row only delays the step";
 }
 
-TEST_F(StepRules, a_fallback_without_a_journal_does_not_pay_twice_after_the_upgrade) {
-    deploy("defaults: 0.4");
-    fail_once("bankA");
-    interrupt("bankB");
-    run(fallback());
-    drop_journal();
-    deploy();
-    EXPECT_EQ(run(fallback()), "stopped");
-    EXPECT_THAT(effects_, ElementsAre("bankB"));
-}
-
-TEST_F(StepRules, a_request_without_a_journal_resumes_with_its_items_and_keys) {
-    const Program program = [&](const Execution& request) {
-        call("parcel", request, "1");
-        return call("repeated", request);
-    };
-    deploy("defaults: 0.4");
-    interrupt("repeated", StepFault::in);
-    run(program);
-    drop_journal();
-    deploy();
-    EXPECT_EQ(run(line({"repeated"})), "stopped");
-    EXPECT_THAT(stored(record().trace_id).request_body, testing::Not(HasSubstr("\tresume=")))
-        << "release 0.4.0 would resume it";
-    EXPECT_EQ(run(program), "repeated");
-    ASSERT_THAT(effects_, ElementsAre("parcel1", "repeated", "repeated"));
-    EXPECT_EQ(keys_[1], keys_[2]);
-}
-
-TEST_F(StepRules, a_request_without_a_journal_is_held_once_its_steps_may_have_expired) {
-    deploy("defaults: 0.4");
-    interrupt("bankA");
-    run(line({"bankA"}));
-    drop_journal();
-    clock_.advance(std::chrono::hours(24) - std::chrono::seconds(20));
-    for (const char* settings : {"defaults: 0.4", "defaults: 0.4, record-expire-hours: 48", "defaults: 0.5"}) {
-        deploy(settings);
-        EXPECT_EQ(run(line({"bankA"})), to_string(Outcome::outcome_unknown));
-    }
-    EXPECT_THAT(effects_, ElementsAre("bankA"));
-}
-
 TEST_F(StepRules, a_long_loop_resumes) {
     constexpr std::size_t parcels = 1'010;
     const Program program = [&](const Execution& request) {
         for (std::size_t n = 0; n < parcels; ++n) call("parcel", request, std::to_string(n));
         return call("ship", request);
     };
-    deploy("defaults: 0.4");
     fail_once("ship");
     EXPECT_EQ(run(program), "unfinished");
     EXPECT_EQ(run(program), "ship");

@@ -66,8 +66,7 @@ protected:
 
     Shop shop(std::vector<std::string> names = {"reserve", "charge", "points"}, const Policy& of_steps = {},
               const std::string& settings = {}) {
-        // step_rules_test.cpp has the rules of later defaults.
-        Shop made{engine_on(store_, "nebis: {idempotent: {defaults: 0.4, local-cache-millis: 0, " + settings + "}}", {},
+        Shop made{engine_on(store_, "nebis: {idempotent: {local-cache-millis: 0, " + settings + "}}", {},
                             false),
                   policy_of("checkout")};
         made.policy.steps = std::move(names);
@@ -192,23 +191,22 @@ TEST_F(Steps, a_broad_list_of_final_exceptions_does_not_end_a_request_whose_step
     EXPECT_THAT(effects_, ElementsAre("reserve", "charge"));
 }
 
-TEST_F(Steps, a_failed_step_is_called_again_only_with_an_item) {
+TEST_F(Steps, a_failed_step_can_be_called_again_with_or_without_an_item) {
     const Shop service = shop({"ship"});
-    const auto ship_twice = [&](const std::string& item) {
-        return service.run([&](const Execution& parent) {
+    for (const std::string item : {"", "a"}) {
+        const Body ship_twice = [&](const Execution& parent) {
             before_effect_ = [](const std::string&) { throw NotExecuted("busy"); };
             EXPECT_EQ(error_of([&] { service.call("ship", parent, item); }), "busy");
             before_effect_ = nullptr;
             return service.call("ship", parent, item);
-        });
-    };
-    EXPECT_THAT(failure_of(ship_twice({})), HasSubstr("called twice in one request"));
-    EXPECT_THAT(effects_, ElementsAre());
-    EXPECT_EQ(ship_twice("a").response.body, "ship");
+        };
+        EXPECT_EQ(service.run(ship_twice, request_with("k" + item)).response.body, "ship");
+    }
+    EXPECT_THAT(effects_, ElementsAre("ship", "ship"));
 }
 
-TEST_F(Steps, each_item_of_a_loop_runs_once_in_any_order) {
-    const Shop service = shop({"ship"});
+TEST_F(Steps, each_item_of_an_independent_step_runs_once_in_any_order) {
+    const Shop service = shop({"ship"}, {.step_kind = StepKind::independent});
     const auto ship = [&](const std::vector<std::string>& items) {
         return service.run([&](const Execution& parent) -> std::string {
             for (const std::string& item : items) service.call("ship", parent, item);
@@ -232,11 +230,12 @@ TEST_F(Steps, a_request_resumes_after_the_retention_of_its_finished_steps) {
     EXPECT_THAT(effects_, ElementsAre("reserve", "charge", "points"));
 }
 
-TEST_F(Steps, changed_code_resumes_only_if_it_has_all_the_earlier_steps) {
+TEST_F(Steps, changed_code_resumes_only_if_it_calls_the_finished_steps_first) {
     interrupt(shop(), "charge", StepFault::after);
-    EXPECT_EQ(shop({"reserve", "pay", "points"}).run_all().outcome, Outcome::outcome_unknown);
+    EXPECT_EQ(shop({"reserve", "pay", "points"}).run_all().error.value().code(), "stopped");
     EXPECT_EQ(shop({}).run_all().outcome, Outcome::unavailable) << "code without steps";
-    EXPECT_EQ(shop({"charge", "mail", "reserve", "points"}).run_all().outcome, Outcome::fresh);
+    EXPECT_EQ(shop({"charge", "mail", "reserve", "points"}).run_all().error.value().code(), "stopped");
+    EXPECT_EQ(shop({"charge", "reserve", "mail", "points"}).run_all().response.body, "charge;reserve;mail;points;");
     EXPECT_THAT(effects_, ElementsAre("reserve", "charge", "mail", "points"));
 }
 

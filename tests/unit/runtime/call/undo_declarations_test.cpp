@@ -19,7 +19,7 @@ protected:
                        {.operation = "coupon", .undoes = {"bankA"}, .undo_extent = UndoExtent::part},
                        {.operation = "order", .stays = true, .is_local = true},
                        {.operation = "debit", .is_local = true}};
-        deploy("defaults: 0.7");
+        deploy();
     }
 
     /// Ignores the failures of the steps.
@@ -40,8 +40,8 @@ protected:
     }
 
     /// Registers the steps of a new request, and returns the first error.
-    std::string error_of(std::vector<Policy> steps, DefaultsVersion defaults = DefaultsVersion::v0_7) {
-        Policy request{.operation = "other" + std::to_string(++requests_), .defaults = defaults};
+    std::string error_of(std::vector<Policy> steps) {
+        Policy request{.operation = "other" + std::to_string(++requests_)};
         for (const Policy& step : steps) request.steps.push_back(step.operation);
         for (Policy& step : steps) {
             step.operation = request.operation + "." + step.operation;
@@ -57,18 +57,6 @@ protected:
 TEST_F(UndoDeclarations, a_debit_without_its_refund_is_listed) {
     EXPECT_EQ(run(failing_after({"order", "debit"})), "refused");
     EXPECT_THAT(standing(), ElementsAre("debit"));
-}
-
-TEST_F(UndoDeclarations, an_open_request_keeps_the_rule_under_which_it_began) {
-    for (const auto& [first, second] : {std::pair("0.6", "0.7"), std::pair("0.7", "0.6")}) {
-        request_ = request_with(first);
-        deploy(std::string("defaults: ") + first);
-        interrupt("debit");
-        EXPECT_EQ(run(line({"debit", "ship"})), "unfinished");
-        deploy(std::string("defaults: ") + second);
-        EXPECT_EQ(run(failing_after({"debit"})), "refused");
-        EXPECT_EQ(standing(), first == std::string("0.7") ? Names{"debit"} : Names{});
-    }
 }
 
 TEST_F(UndoDeclarations, a_decline_ends_a_request_whose_row_stays) {
@@ -122,9 +110,6 @@ TEST_F(UndoDeclarations, the_start_asks_about_a_database_step_before_a_refusal) 
     EXPECT_EQ(error_of({{.operation = "debit", .stays = true, .is_local = true}, book}), "");
     EXPECT_EQ(error_of({book, debit}), "");
     EXPECT_EQ(error_of({debit, {.operation = "book"}}), "");
-
-    EXPECT_EQ(error_of({debit, book}, DefaultsVersion::v0_6), "");
-    EXPECT_TRUE(test::eventually([&] { return log_.hold("'debit' is listed before 'book'"); }));
 }
 
 TEST_F(UndoDeclarations, the_start_asks_how_much_each_of_several_steps_undoes) {
@@ -133,7 +118,6 @@ TEST_F(UndoDeclarations, the_start_asks_how_much_each_of_several_steps_undoes) {
     EXPECT_EQ(error_of({charge, refund}), "");
     EXPECT_THAT(error_of({charge, refund, coupon}), HasSubstr("'refund' does not say how much"));
     EXPECT_THAT(error_of({charge, coupon, refund}), HasSubstr("'refund' does not say how much"));
-    EXPECT_EQ(error_of({charge, refund, coupon}, DefaultsVersion::v0_6), "");
     EXPECT_THAT(error_of({{.operation = "fee", .undo_extent = UndoExtent::whole}}), HasSubstr("undoes no step"));
 }
 

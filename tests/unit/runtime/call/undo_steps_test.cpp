@@ -16,13 +16,13 @@ protected:
     UndoSteps() { upgrade(); }
 
     void upgrade() {
-        more_steps_ = {{.operation = "payBack", .undoes = {"bankA", "bankB"}},
-                       {.operation = "voucher", .undoes = {"bankA"}},
+        more_steps_ = {{.operation = "payBack", .undoes = {"bankA", "bankB"}, .undo_extent = UndoExtent::whole},
+                       {.operation = "voucher", .undoes = {"bankA"}, .undo_extent = UndoExtent::whole},
                        {.operation = "release", .undoes = {"reserve"}},
                        {.operation = "recall", .undoes = {"parcel"}},
                        {.operation = "fee", .stays = true},
                        {.operation = "row", .is_local = true}};
-        deploy("defaults: 0.6");
+        deploy();
     }
 
     /// If shipping fails: `try { undo… } finally { release } throw`.
@@ -197,8 +197,8 @@ TEST_F(UndoSteps, a_returned_failure_is_listed_until_it_is_acknowledged) {
     EXPECT_THAT(standing(), IsEmpty());
 }
 
-TEST_F(UndoSteps, a_request_that_earlier_defaults_left_without_its_refund_is_listed) {
-    for (Policy& step : more_steps_) step.undoes.clear();
+TEST_F(UndoSteps, a_request_that_code_without_declarations_left_without_its_refund_is_listed) {
+    for (Policy& step : more_steps_) step = {.operation = step.operation};
     deploy();
     fail_once("ship");
     fail_once("payBack");

@@ -120,7 +120,7 @@ TEST(EarlierRecords, a_renamed_operation_replays_and_inspects_its_old_records) {
 TEST(EarlierRecords, a_failure_under_the_old_name_is_taken_over_there) {
     const auto store = memory::store();
     const Handler fails([](const Request&, Execution&) -> Response { throw NotExecuted("no"); });
-    const Engine old = engine_on(store, with_settings("defaults: 0.3"));
+    const Engine old = engine_on(store, with_settings(""));
     run_once(old, policy_of("pay"), fails);
     const Counting work;
     const Engine renamed = engine_on(store, with_settings("operations: {charge: {previous-names: [pay]}}"));
@@ -160,7 +160,7 @@ TEST(EarlierRecords, a_renamed_service_is_warned_and_can_keep_its_records) {
     EXPECT_NE(forgetful.warnings().front().find("previous-service: a"), std::string::npos);
     const Engine renamed = engine_on(store, with_settings("service: c, previous-service: a"));
     EXPECT_EQ(run_once(renamed, policy_of("pay"), work.handler()).outcome, Outcome::replayed);
-    EXPECT_EQ(engine_on(store, with_settings("defaults: 0.3")).operation(policy_of("pay")).error().code(),
+    EXPECT_EQ(engine_on(store, with_settings("")).operation(policy_of("pay")).error().code(),
               "records-hidden");
 }
 

@@ -9,7 +9,6 @@
 #include "nebis/testing.hpp"
 #include "support/eventually.hpp"
 #include "support/planted.hpp"
-#include "telemetry/unenforced_rules.hpp"
 #include "unit/runtime/faulty_store.hpp"
 #include "unit/runtime/scrape.hpp"
 #include "unit/runtime/support.hpp"
@@ -556,7 +555,6 @@ Scrapes unfinished() {
     const Engine engine = engine_on(memory::store(), settings("scheduler-enabled: false, lock-expire-millis: 3s"));
     Policy policy = policy_of("checkout");
     policy.steps = {"charge"};
-    policy.defaults = DefaultsVersion::v0_6;
     const auto charge = engine.step(policy, {.operation = "charge"}, [] {});
     const Operation checkout = engine.operation(policy).value();
     const Handler stopping([&](const Request&, Execution& request) -> Response {
@@ -589,8 +587,8 @@ Scrapes deaf_log() {
     const Operation order = engine.operation(policy_of("order")).value();
     engine.run(order, request_with("k"), Counting().handler());
     engine.purge(order, request_with("k"), "a test").value();
-    // The start-up line, the notice about `defaults`, the warning about credentials, and the purge.
-    EXPECT_TRUE(eventually([&] { return scrape(engine)["nebis_log_dropped_total"] == 4; }));
+    // The start-up line, the warning about credentials, and the purge.
+    EXPECT_TRUE(eventually([&] { return scrape(engine)["nebis_log_dropped_total"] == 3; }));
     return {scrape(engine)};
 }
 TEST(EngineMetrics, lines_that_the_log_lost_are_counted) { deaf_log(); }
@@ -697,7 +695,7 @@ Scrapes consumed() {
 
 Scrapes paused_consumer() {
     const Engine engine = engine_on(memory::store());
-    const Policy policy{.operation = "order", .defaults = DefaultsVersion::v0_3};
+    const Policy policy{.operation = "order"};
     const auto handler = [](const messaging::Message&) { throw NotExecuted("the ledger is unavailable"); };
     const messaging::Consumer consumer(messaging::Processor::make(engine, "g", policy, handler).value(),
                                        messaging::Settings{}, [] { return std::make_unique<FewMessages>(3); });
@@ -709,20 +707,12 @@ Scrapes paused_consumer() {
     return seen;
 }
 
-Scrapes unenforced() {
-    const Engine engine = engine_on(memory::store());
-    const Operation order = engine.operation({.operation = "order", .defaults = DefaultsVersion::v0_2}).value();
-    telemetry::report_unenforced_rule(engine, order, &base::Behaviours::parks_expired_messages, {});
-    EXPECT_EQ(scrape(engine)[R"(nebis_unenforced_total{operation="order",rule="parks_expired_messages"})"], 1);
-    return {scrape(engine)};
-}
-
 /// A metric, or a word of a label, that no engine ever writes tells an operator that all is well.
 TEST(EngineMetrics, every_metric_and_every_word_of_its_labels_is_written_by_an_engine) {
     std::set<std::string> moved;
     for (const auto drive : {lock_service_away, store_away, overload, lost_replies, renewals, backlog, released_keys,
                              every_day, taken_over, caches, observed_and_limited, deaf_log, used_again, failing_reports,
-                             consumed, paused_consumer, unfinished, unenforced})
+                             consumed, paused_consumer, unfinished})
         for (const Scrape& seen : drive()) moved.merge(seen.words(true));
 
     telemetry::Metrics all;

@@ -43,6 +43,7 @@ void set_clock(system_clock::time_point to) { ahead = ahead.load() + (to - syste
 
 class ScheduledCleanup : public testing::Test {
 protected:
+    ScheduledCleanup() { ::setenv("TZ", "UTC", 1); }
     ~ScheduledCleanup() override { ahead = 0ns; }
 
     /// With a record whose retention is over.
@@ -95,24 +96,22 @@ TEST_F(ScheduledCleanup, C53_S21_a_time_within_the_first_minute_is_left_out) {
     EXPECT_TRUE(cleaned(engine));
 }
 
-TEST_F(ScheduledCleanup, new_defaults_use_local_time) {
+TEST_F(ScheduledCleanup, uses_local_time_unless_a_zone_is_set) {
     ASSERT_EQ(::setenv("TZ", "CST-8", 1), 0);
-    const Engine local = started_at(midnight - 12h, false, {"defaults=0.3"});
-    const Engine overridden = started_at(midnight - 12h, false, {"defaults=0.3", "scheduler-time-zone=UTC"});
-    const Engine unset = started_at(midnight - 12h, false);
+    const Engine local = started_at(midnight - 12h, false);
+    const Engine overridden = started_at(midnight - 12h, false, {"scheduler-time-zone=UTC"});
     const auto cleaned_at = [&](std::chrono::sys_seconds time) {
         set_clock(time);
         std::vector<bool> results;
-        for (const Engine& engine : {local, overridden, unset}) {
+        for (const Engine& engine : {local, overridden}) {
             engine.tick();
             results.push_back(cleaned(engine));
         }
         return results;
     };
-    EXPECT_EQ(cleaned_at(due - 9h), (std::vector{false, false, false}));
-    EXPECT_EQ(cleaned_at(due - 8h), (std::vector{true, false, false}));
-    EXPECT_EQ(cleaned_at(due), (std::vector{true, true, true}));
-    ::unsetenv("TZ");
+    EXPECT_EQ(cleaned_at(due - 9h), (std::vector{false, false}));
+    EXPECT_EQ(cleaned_at(due - 8h), (std::vector{true, false}));
+    EXPECT_EQ(cleaned_at(due), (std::vector{true, true}));
 }
 
 TEST_F(ScheduledCleanup, S21_cleanup_percent_says_how_long_a_slow_store_is_left_alone) {
