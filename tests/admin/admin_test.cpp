@@ -154,7 +154,7 @@ TEST_F(AdminTest, FindsARecordByWhatSupportIsGiven) {
     const std::string long_key(200, 'k');
     std::string problem_id;
     {
-        const Engine engine = service();
+        const Engine engine = service({"store-details=never"});
         (void)engine.run(pay(engine), keyed(long_key, "alice", "first-try"), succeeds);
         (void)engine.run(pay(engine), keyed(long_key, "alice", "second-try"), succeeds);
         Request changed = keyed(long_key);

@@ -55,11 +55,9 @@ protected:
     const std::string known_ = "SO-1001,10.00,PAID\nSO-1004,40.00,PAID\n";
 };
 
-TEST_F(Balancing, ACountDoesNotReplaceTheKnownPayments) {
+TEST_F(Balancing, AFileOfOnlyOpenRecordsFreesNothing) {
     send_four();
-    Request request = statement("SO-1002,12.50,PAID\n");
-    request.expected_to_free = 1;
-    EXPECT_EQ(groups(request), "SO-1002 | SO-1003:missing-payments |");
+    EXPECT_EQ(groups(statement("SO-1002,12.50,PAID\n")), "SO-1002 | SO-1003:missing-payments |");
 }
 
 TEST_F(Balancing, ACleanFileFreesDespiteOtherPeoplesPayments) {

@@ -42,6 +42,12 @@ TEST_F(CHosts, an_invalid_host_is_not_taken_over) {
     EXPECT_EQ(released, 0);
 }
 
+TEST_F(CHosts, a_host_that_is_shorter_than_in_version_7_is_refused) {
+    sql.size = offsetof(nebis_host_sql, resume);
+    EXPECT_EQ(open_with({&host}), NEBIS_MISUSE);
+    EXPECT_THAT(nebis_last_error(), testing::HasSubstr(".size"));
+}
+
 TEST_F(CHosts, a_section_without_a_host_is_named) {
     host.section = "datasources.other";
     EXPECT_EQ(open_with({&host}), NEBIS_MISCONFIGURED);

@@ -24,7 +24,7 @@ TEST(CSizes, a_struct_that_is_shorter_than_in_version_7_is_refused) {
 
     const Call call = begin(program.add(), "1");
     nebis_result paid = result("paid");
-    for (const std::size_t size : {offsetof(nebis_result, flags), offsetof(nebis_result, step_id)}) {
+    for (const std::size_t size : {offsetof(nebis_result, flags), offsetof(nebis_result, failed_step)}) {
         paid.size = size;
         EXPECT_THAT(error_of([&] { finish(call, paid); }), HasSubstr("result.size"));
     }

@@ -146,13 +146,17 @@ TEST_P(CAtomic, the_record_settles_a_commit_in_doubt) {
 
 TEST_P(CAtomic, a_failure_runs_again_and_a_refusal_is_replayed) {
     const nebis_result failure = result("broken", NEBIS_UNLISTED), refusal = result("no funds", NEBIS_REJECTED);
-    EXPECT_TRUE(runs(begin(pay(), "1")));  // freed without an ending
     must(nebis_end_transaction(begin(pay(), "1").get(), NEBIS_ROLLED_BACK, &failure));
     const Call call = begin(pay(), "1");
     ASSERT_TRUE(runs(call));
     EXPECT_EQ(nebis_finish(call.get(), &refusal), NEBIS_MISUSE);
     must(nebis_end_transaction(call.get(), NEBIS_ROLLED_BACK, &refusal));
     EXPECT_TRUE(answer(begin(pay(), "1")).rejected);
+}
+
+TEST_P(CAtomic, a_call_that_is_freed_without_an_ending_holds_the_key) {
+    EXPECT_TRUE(runs(begin(pay(), "1")));
+    EXPECT_EQ(answer(begin(pay(), "1")).outcome, NEBIS_OUTCOME_UNKNOWN);
 }
 
 TEST_P(CAtomic, an_unknown_outcome_holds_the_key_despite_the_rollback) {

@@ -65,6 +65,13 @@ protected:
                        {{"Host", "a"}, {"Content-Type", "application/json"}, {"Authorization", "Bearer " + user}});
         return http::request_from("POST", "/orders", 11, headers, std::move(body)).value();
     }
+    /// Writes a row, and responds with 402 and the number of its run.
+    Handler declining() {
+        return Handler::atomic(sqlite::runner(db_), [this](const Request&, void* tx, Execution&) {
+            run_statement(static_cast<sqlite3*>(tx), {"INSERT INTO paid VALUES (1)", {}});
+            return Response{402, {{"X-Reason", "funds"}}, std::to_string(++runs_)};
+        });
+    }
 
     test::TemporaryFolder folder_;
     sqlite::Database db_{sqlite::Options{.path = folder_.file("shop.db"), .create_schema = true}};
@@ -122,17 +129,26 @@ TEST_F(BuildingBlocks, a_returned_error_rolls_an_atomic_body_back) {
     EXPECT_EQ(sql("DELETE FROM paid"), 1);
 }
 
-TEST_F(BuildingBlocks, a_client_error_is_rolled_back_and_replayed_as_it_was_sent) {
+TEST_F(BuildingBlocks, a_client_error_is_rolled_back_and_frees_the_key) {
     const http::Route route(engine_, policy_, sqlite::runner(db_));
-    const auto handler = Handler::atomic(sqlite::runner(db_), [&](const Request&, void* tx, Execution&) {
-        run_statement(static_cast<sqlite3*>(tx), {"INSERT INTO paid VALUES (1)", {}});
-        return Response{402, {{"X-Reason", "funds"}}, std::to_string(++runs_)};
-    });
-    for (const bool first : {true, false}) {
-        const http::Served served = route.answer(post(), handler);
-        EXPECT_EQ(std::tuple(served.is_own, served.response.status, served.response.body), std::tuple(first, 402, "1"));
+    for (const char* run : {"1", "2"}) {
+        const http::Served served = route.answer(post(), declining());
+        EXPECT_EQ(std::tuple(served.is_own, served.response.status, served.response.body), std::tuple(true, 402, run));
         EXPECT_THAT(served.response.headers, ::testing::Contains(Header{"X-Reason", "funds"}));
-        for (const Header& header : served.response.headers) EXPECT_FALSE(header.name.starts_with("Nebis-"));
+    }
+    EXPECT_EQ(sql("DELETE FROM paid"), 0);
+}
+
+TEST_F(BuildingBlocks, a_client_error_that_a_presentation_rolls_back_and_stores_is_replayed_as_it_was_sent) {
+    const http::Route route(engine_, policy_, sqlite::runner(db_));
+    const http::Exchange exchange(std::make_shared<const http::Presentation>(http::Presentation{.rolls_back_errors = true}));
+    const Response first = exchange.respond(engine_.run(route.operation(), post(), exchange.wrap(std::make_shared<const Handler>(declining()))));
+    const http::Served retry = route.answer(post(), declining());
+    EXPECT_FALSE(retry.is_own);
+    for (const Response& response : {first, retry.response}) {
+        EXPECT_EQ(std::tuple(response.status, response.body), std::tuple(402, "1"));
+        EXPECT_THAT(response.headers, ::testing::Contains(Header{"X-Reason", "funds"}));
+        for (const Header& header : response.headers) EXPECT_FALSE(header.name.starts_with("Nebis-"));
     }
     EXPECT_EQ(sql("DELETE FROM paid"), 0);
 }

@@ -21,13 +21,13 @@ TEST(HttpHeaders, C30_allowed_headers_are_kept_in_order_with_repeats) {
                            {"ETag", "\"1\""},
                            {"content-type", "text/plain; charset=utf-8"},
                            {"Date", "today"}};
-    EXPECT_EQ(kept_headers(reply, {}), (Headers{{"Link", "</a>; rel=x"},
-                                                {"Location", "/orders/1"},
-                                                {"Link", "</b>; rel=y"},
-                                                {"Vary", "Accept"},
-                                                {"ETag", "\"1\""},
-                                                {"content-type", "text/plain; charset=utf-8"}}));
-    EXPECT_EQ(kept_headers(reply, {"x-own"}).size(), 7u);
+    EXPECT_EQ(replayed_headers(reply, {}), Headers(reply.begin(), reply.end() - 1));
+}
+
+TEST(HttpHeaders, a_token_or_a_rate_limit_is_kept_only_if_it_is_listed) {
+    const Headers reply = {{"X-CSRF-Token", "t"}, {"RateLimit-Remaining", "9"}};
+    EXPECT_EQ(replayed_headers(reply, {}), Headers());
+    EXPECT_EQ(replayed_headers(reply, {"x-csrf-token", "ratelimit-remaining"}), reply);
 }
 
 // C34: what the bytes can't be read or checked without
@@ -72,10 +72,9 @@ TEST(HttpHeaders, C33_no_setting_keeps_cookies_challenges_or_framing) {
                              "Date",
                              "Age",
                              "X-Request-Id",
-                             "Retry-After",
                              "Idempotency-Status"}) {
         EXPECT_FALSE(keeps_header(name, {name})) << name;
-        EXPECT_TRUE(kept_headers({{name, "x"}}, {name}).empty()) << name;
+        EXPECT_TRUE(replayed_headers({{name, "x"}}, {name}).empty()) << name;
     }
     EXPECT_TRUE(keeps_header("X-Own", {"X-Own"}));
     EXPECT_FALSE(keeps_header("X-Own", {}));
@@ -107,7 +106,7 @@ TEST(HttpHeaders, headers_that_would_split_the_answer_are_dropped) {
                                      {"X", "\x7f"}}) {
         EXPECT_FALSE(valid_header(bad)) << bad.name;
         EXPECT_TRUE(end_to_end({bad}).empty());
-        EXPECT_TRUE(kept_headers({bad}, {bad.name}).empty());
+        EXPECT_TRUE(replayed_headers({bad}, {bad.name}).empty());
     }
     EXPECT_TRUE(valid_header({"X-A_b", "caf\xC3\xA9\t1"}));
 }

@@ -94,7 +94,7 @@ TEST_F(UndoSteps, a_failure_need_not_replay_the_undo_of_an_outer_catch) {
     EXPECT_EQ(run(throwing_after<Rejected>({"row", "reserve", "bankA", "payBack", "release"})), "unfinished");
     EXPECT_EQ(run(line({"row", "reserve", "bankA", "payBack"})), "stopped");
     EXPECT_EQ(run(throwing_after<Rejected>({"row", "reserve", "bankA", "payBack"})), "refused");
-    EXPECT_THAT(standing(), IsEmpty());
+    EXPECT_THAT(standing(), ElementsAre("row"));
 }
 
 TEST_F(UndoSteps, an_undeclared_refund_that_fails_is_listed) {
@@ -184,11 +184,11 @@ TEST_F(UndoSteps, a_returned_failure_is_listed_until_it_is_acknowledged) {
     clock_.advance(std::chrono::hours(24 * 30));
     ASSERT_TRUE(engine_.clean_now());
     EXPECT_FALSE(engine_.inspect(checkout_, request_).value());
-    ASSERT_THAT(standing(), ElementsAre("parcel2"));
+    ASSERT_THAT(standing(), ElementsAre("row", "parcel2"));
 
     const Admin admin(engine_);
     const RecordView entry = entries().front();
-    EXPECT_EQ(entry.standing.value().effects[0].key, keys_.at(5));
+    EXPECT_EQ(entry.standing.value().effects[1].key, keys_.at(5));
     EXPECT_EQ(admin.status().standing.at(0).operation, "checkout");
     EXPECT_THAT(admin.status().open, IsEmpty());
     EXPECT_THAT(admin.list({.unsettled = true}).value().records, IsEmpty());
