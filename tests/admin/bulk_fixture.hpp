@@ -16,8 +16,7 @@ protected:
 
     static Engine open_engine() {
         OpenOptions options;
-        options.sets = {"datasources.primary.driver=memory",
-                        "scheduler-enabled=false",
+        options.sets = {"datasources.primary.driver=memory", "scheduler-enabled=false",
                         "operations.pay.business-fields.order=#body.order",
                         "operations.pay.business-fields.amount=#body.amount",
                         "operations.pay.business-fields.customer=#body.customer"};

@@ -164,7 +164,8 @@ TEST_F(RecordDetailsTest, ATakeOverUnderAnOlderHashSchemeKeepsTheFields) {
     test::insert(*store, {.trace_id = "sha256:f3921e94d4419a61feb86bf4916510f27a4dd87bddda206a776a60018e85f1fd",
                           .operation = "pay",
                           .status = RecordStatus::fail,
-                          .request_hash = test::recorded_hash(2, "d2364c8aa547b1d222d35a57d7802d10475ebf4ad179d97e04784cce5d678b99")});
+                          .request_hash = test::recorded_hash(
+                              2, "d2364c8aa547b1d222d35a57d7802d10475ebf4ad179d97e04784cce5d678b99")});
     const RecordView taken_over = run(engine, payment(R"({"n":1})"));
     EXPECT_EQ(taken_over.record.attempts, 2U);
     EXPECT_EQ(taken_over.fields, (Fields{{"n", "1"}}));

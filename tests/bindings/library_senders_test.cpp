@@ -21,9 +21,8 @@ Result<std::optional<Principal>> login_of(const Request& request) {
 TEST(LibrarySenders, pass_the_common_cases) {
     const Engine engine =
         Engine::make({.store = memory::store(),
-                      .configuration =
-                          "nebis: {idempotent: {duplicate-handler: wait, wait-millis: 30s, "
-                          "operations: {order: {local-cache-millis: 0}, known: {local-cache-millis: 0}}}}",
+                      .configuration = "nebis: {idempotent: {duplicate-handler: wait, wait-millis: 30s, "
+                                       "operations: {order: {local-cache-millis: 0}, known: {local-cache-millis: 0}}}}",
                       .options = {.sets = {}, .use_environment = false}})
             .value();
     std::atomic<int> runs{0};
@@ -33,9 +32,9 @@ TEST(LibrarySenders, pass_the_common_cases) {
         return Reply{201, "run " + std::to_string(++runs)};
     };
     for (const Policy& policy : {Policy{.operation = "content"}, Policy{.operation = "public", .scope = Scope::shared},
-                              Policy{.operation = "order", .key = "#body.order"},
-                              Policy{.operation = "keyed", .key = header("Idempotency-Key")},
-                              Policy{.operation = "known", .key = header("Idempotency-Key")}})
+                                 Policy{.operation = "order", .key = "#body.order"},
+                                 Policy{.operation = "keyed", .key = header("Idempotency-Key")},
+                                 Policy{.operation = "known", .key = header("Idempotency-Key")}})
         server.post("/" + policy.operation, policy, run_order);
     ASSERT_TRUE(server.start());
     const std::string command =
@@ -44,9 +43,8 @@ TEST(LibrarySenders, pass_the_common_cases) {
 }
 
 TEST(LibrarySenders, a_settled_response_goes_only_to_the_sender_that_claimed_the_key) {
-    const Engine engine = Engine::make({.store = memory::store(),
-                                        .options = {.sets = {}, .use_environment = false}})
-                              .value();
+    const Engine engine =
+        Engine::make({.store = memory::store(), .options = {.sets = {}, .use_environment = false}}).value();
     const Operation order = engine.operation({.operation = "order", .key = "#body.item"}).value();
     const auto from = [](const char* address) {
         Request request =

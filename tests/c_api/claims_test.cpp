@@ -60,8 +60,7 @@ protected:
     Answer run_native() const {
         const SqlDatabase database = server_.database({.statement_timeout = std::chrono::seconds(20)});
         Engine::Parts parts{.store = database.store("claims")};
-        parts.options.sets = {"scope=public", "lock-expire-millis=60000", "budget-millis=20000",
-                              "table-name=claims"};
+        parts.options.sets = {"scope=public", "lock-expire-millis=60000", "budget-millis=20000", "table-name=claims"};
         const Engine engine = Engine::make(std::move(parts)).value();
         Policy policy{.operation = "payInside", .key = "#order"};
         policy.mode = Mode::atomic;

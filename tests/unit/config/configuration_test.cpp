@@ -146,7 +146,10 @@ TEST_F(Configured, a_binding_is_part_of_the_hash_and_not_of_the_key) {
         const auto operation = engine.operation(policies_[0]).value();
         EXPECT_EQ(engine.trace_id(operation, order(alice)).value(), engine.trace_id(operation, order(bob)).value());
         if (has_old_record)
-            test::insert(*store, {.trace_id = "||a|key-1", .operation = "a", .request_hash = of_scheme_2, .response = Response{201, {}, "1"}});
+            test::insert(*store, {.trace_id = "||a|key-1",
+                                  .operation = "a",
+                                  .request_hash = of_scheme_2,
+                                  .response = Response{201, {}, "1"}});
         else
             EXPECT_EQ(engine.run(operation, order(alice), handler_).outcome, Outcome::fresh);
         for (int repeat = 0; repeat < 3; ++repeat) {  // the later ones meet the cached hash

@@ -32,7 +32,8 @@ TEST(DefaultsSetting, accepts_0_7_in_every_place) {
     for (const char* file : {R"({"nebis": {"idempotent": {"defaults": 0.7}}})", "nebis: {defaults: 0.7}",
                              "nebis.defaults: 0.7", "forgeadmin.idempotent.defaults: 0.7"})
         EXPECT_TRUE(load_text(file, "nebis.yaml", {})) << file;
-    for (const char* text : {"0.7", "\"0.7\"", "0.7 "}) EXPECT_TRUE(load_keys("", with_variable("DEFAULTS", text))) << text;
+    for (const char* text : {"0.7", "\"0.7\"", "0.7 "})
+        EXPECT_TRUE(load_keys("", with_variable("DEFAULTS", text))) << text;
     EXPECT_TRUE(load_keys("", {.sets = {"defaults=0.7", "operations.pay.defaults=0.7"}}));
     EXPECT_TRUE(resolve(loaded(""), {.operation = "pay", .defaults = DefaultsVersion::v0_7}));
 }

@@ -65,8 +65,7 @@ protected:
     const std::shared_ptr<fakes::FaultPlan> faults_ = std::make_shared<fakes::FaultPlan>();
     const Engine engine_ =
         Engine::make({.store = std::make_shared<fakes::FaultyStore>(store_, faults_),
-                      .options = {.sets = {"budget-millis=20s", "lock-expire-millis=60s"},
-                                  .use_environment = false},
+                      .options = {.sets = {"budget-millis=20s", "lock-expire-millis=60s"}, .use_environment = false},
                       .log =
                           [this](const std::string& line) {
                               const std::lock_guard lock(mutex_);

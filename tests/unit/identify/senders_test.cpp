@@ -69,7 +69,9 @@ TEST(ResponseBinding, a_record_of_release_0_3_answers_its_owner_alone) {
 
 TEST(ResponseBinding, the_record_decides_what_is_compared) {
     const auto from = [](const char* address, const char* badge = "7") {
-        return sent_by({.address = address, .headers = std::vector<Header>{{"X-Workspace-Id", "north"}, {"X-Badge", badge}, {"Cookie", "v=1"}}});
+        return sent_by(
+            {.address = address,
+             .headers = std::vector<Header>{{"X-Workspace-Id", "north"}, {"X-Badge", badge}, {"Cookie", "v=1"}}});
     };
     const Response strict = stored_for(from("192.0.2.1"), KeyRule::Kind::all_parameters);
     EXPECT_TRUE(may_receive(strict, from("192.0.2.1"), pay));
@@ -77,7 +79,10 @@ TEST(ResponseBinding, the_record_decides_what_is_compared) {
     EXPECT_THAT(compared_names(strict, from("192.0.2.2"), pay), testing::HasSubstr("x-forwarded-for"));
 
     // Release 0.8.0 stored this with `defaults: "0.3"`. The part `u` does not cover the address.
-    const Response lenient{201, {{"Nebis-Sender", "a=92927853b6367631085a89c213631eeb,u=8df635604652282a865ac0b2dc0bcb69"}}, "paid", false};
+    const Response lenient{201,
+                           {{"Nebis-Sender", "a=92927853b6367631085a89c213631eeb,u=8df635604652282a865ac0b2dc0bcb69"}},
+                           "paid",
+                           false};
     EXPECT_TRUE(may_receive(lenient, from("192.0.2.2"), pay));
     EXPECT_FALSE(may_receive(lenient, from("192.0.2.1", "8"), pay));
 }
@@ -87,9 +92,7 @@ TEST(ResponseBinding, keeps_its_stored_form) {
         {.address = "192.0.2.1",
          .headers = std::vector<Header>{
              {"Host", "north.shop.example:443"}, {"X-Workspace-Id", "north"}, {"X-Badge", "7"}, {"Cookie", "v=1"}}});
-    const auto stored = [&](KeyRule::Kind source) {
-        return binding_of(request, source, "key", pay).at(0).value;
-    };
+    const auto stored = [&](KeyRule::Kind source) { return binding_of(request, source, "key", pay).at(0).value; };
     EXPECT_EQ(stored(KeyRule::Kind::header),
               "a=92927853b6367631085a89c213631eeb,h=200baf0a4b898592b33529e608464aee,"
               "c=8df635604652282a865ac0b2dc0bcb69");

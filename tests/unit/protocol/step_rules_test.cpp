@@ -138,8 +138,8 @@ TEST(AllJournals, list_exactly_the_effects_that_stand) {
 }
 
 TEST(AllJournals, end_only_when_that_is_safe) {
-    const std::array exits{ExitFacts{}, ExitFacts{.threw = true},
-                           ExitFacts{.threw = true, .is_final = true}, ExitFacts{.threw = true, .source = 1}};
+    const std::array exits{ExitFacts{}, ExitFacts{.threw = true}, ExitFacts{.threw = true, .is_final = true},
+                           ExitFacts{.threw = true, .source = 1}};
     std::set<EndingKind> reached;
     check_all_journals([&](const Journal& steps) -> const char* {
         for (const ExitFacts& exit : exits) {

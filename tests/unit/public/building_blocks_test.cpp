@@ -75,12 +75,11 @@ protected:
 
     test::TemporaryFolder folder_;
     sqlite::Database db_{sqlite::Options{.path = folder_.file("shop.db"), .create_schema = true}};
-    Engine engine_ =
-        Engine::make({.store = sqlite::store(db_, "records"),
-                      .configuration = "nebis.idempotent: {budget-millis: 20s, lock-expire-millis: "
-                                       "60s, http.mismatch-status: 409, limits.local-cache-bytes: 0}",
-                      .log = [](const auto&) {}})
-            .value();
+    Engine engine_ = Engine::make({.store = sqlite::store(db_, "records"),
+                                   .configuration = "nebis.idempotent: {budget-millis: 20s, lock-expire-millis: "
+                                                    "60s, http.mismatch-status: 409, limits.local-cache-bytes: 0}",
+                                   .log = [](const auto&) {}})
+                         .value();
     const Policy policy_{.operation = "order", .key = "#request.item", .retention = 168h};
     sqlite3* own_ = nullptr;
     int runs_ = 0;
@@ -141,8 +140,10 @@ TEST_F(BuildingBlocks, a_client_error_is_rolled_back_and_frees_the_key) {
 
 TEST_F(BuildingBlocks, a_client_error_that_a_presentation_rolls_back_and_stores_is_replayed_as_it_was_sent) {
     const http::Route route(engine_, policy_, sqlite::runner(db_));
-    const http::Exchange exchange(std::make_shared<const http::Presentation>(http::Presentation{.rolls_back_errors = true}));
-    const Response first = exchange.respond(engine_.run(route.operation(), post(), exchange.wrap(std::make_shared<const Handler>(declining()))));
+    const http::Exchange exchange(
+        std::make_shared<const http::Presentation>(http::Presentation{.rolls_back_errors = true}));
+    const Response first = exchange.respond(
+        engine_.run(route.operation(), post(), exchange.wrap(std::make_shared<const Handler>(declining()))));
     const http::Served retry = route.answer(post(), declining());
     EXPECT_FALSE(retry.is_own);
     for (const Response& response : {first, retry.response}) {

@@ -64,9 +64,7 @@ protected:
         return engine_.idempotent({.operation = "pay", .key = "#order"}, nebis::args("order"), function);
     }
 
-    nebis::Engine engine_ = nebis::Engine::make({.store = nebis::memory::store(),
-                                                 .log = [](const auto&) {}})
-                                .value();
+    nebis::Engine engine_ = nebis::Engine::make({.store = nebis::memory::store(), .log = [](const auto&) {}}).value();
     int runs_ = 0;
 };
 

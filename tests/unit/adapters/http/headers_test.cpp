@@ -54,25 +54,10 @@ TEST(HttpHeaders, C34_the_readme_names_each_header_that_is_kept_and_no_other) {
 
 // B074
 TEST(HttpHeaders, C33_no_setting_keeps_cookies_challenges_or_framing) {
-    for (const auto* name : {"Set-Cookie",
-                             "set-cookie",
-                             "Set-Cookie2",
-                             "WWW-Authenticate",
-                             "Proxy-Authenticate",
-                             "Authentication-Info",
-                             "Authorization",
-                             "Cookie",
-                             "Connection",
-                             "Keep-Alive",
-                             "Transfer-Encoding",
-                             "Trailer",
-                             "TE",
-                             "Upgrade",
-                             "Content-Length",
-                             "Date",
-                             "Age",
-                             "X-Request-Id",
-                             "Idempotency-Status"}) {
+    for (const auto* name :
+         {"Set-Cookie", "set-cookie", "Set-Cookie2", "WWW-Authenticate", "Proxy-Authenticate", "Authentication-Info",
+          "Authorization", "Cookie", "Connection", "Keep-Alive", "Transfer-Encoding", "Trailer", "TE", "Upgrade",
+          "Content-Length", "Date", "Age", "X-Request-Id", "Idempotency-Status"}) {
         EXPECT_FALSE(keeps_header(name, {name})) << name;
         EXPECT_TRUE(replayed_headers({{name, "x"}}, {name}).empty()) << name;
     }

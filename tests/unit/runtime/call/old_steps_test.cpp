@@ -98,8 +98,9 @@ TEST_F(OldSteps, a_fallback_does_not_pay_twice) {
         SCOPED_TRACE(journal.value_or("no journal"));
         start_with_empty_store();
         insert_fallback(journal);
-        EXPECT_EQ(run([&](const Execution& request) { return succeeds("bankA", request) ? "" : call("bankB", request); }),
-                  "stopped");
+        EXPECT_EQ(
+            run([&](const Execution& request) { return succeeds("bankA", request) ? "" : call("bankB", request); }),
+            "stopped");
         EXPECT_THAT(effects_, IsEmpty());
     }
 }
@@ -116,7 +117,8 @@ TEST_F(OldSteps, a_request_resumes_with_its_items_and_keys) {
         insert_shipment(journal);
         EXPECT_EQ(run(line({"repeated"})), "stopped");
         const auto stored = runtime::find_record(*checkout_.state()->shards.first().store, record().trace_id).value();
-        EXPECT_THAT(stored.value().request_body, testing::Not(HasSubstr("\tresume="))) << "release 0.4.0 would resume it";
+        EXPECT_THAT(stored.value().request_body, testing::Not(HasSubstr("\tresume=")))
+            << "release 0.4.0 would resume it";
         EXPECT_EQ(run(shipment_), "repeated");
         EXPECT_THAT(effects_, ElementsAre("repeated"));
         EXPECT_THAT(keys_, ElementsAre(key_of_repeated_));

@@ -66,8 +66,7 @@ protected:
 
     Shop shop(std::vector<std::string> names = {"reserve", "charge", "points"}, const Policy& of_steps = {},
               const std::string& settings = {}) {
-        Shop made{engine_on(store_, "nebis: {idempotent: {local-cache-millis: 0, " + settings + "}}", {},
-                            false),
+        Shop made{engine_on(store_, "nebis: {idempotent: {local-cache-millis: 0, " + settings + "}}", {}, false),
                   policy_of("checkout")};
         made.policy.steps = std::move(names);
         for (const std::string& name : made.policy.steps) {

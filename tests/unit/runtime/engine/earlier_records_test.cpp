@@ -160,8 +160,7 @@ TEST(EarlierRecords, a_renamed_service_is_warned_and_can_keep_its_records) {
     EXPECT_NE(forgetful.warnings().front().find("previous-service: a"), std::string::npos);
     const Engine renamed = engine_on(store, with_settings("service: c, previous-service: a"));
     EXPECT_EQ(run_once(renamed, policy_of("pay"), work.handler()).outcome, Outcome::replayed);
-    EXPECT_EQ(engine_on(store, with_settings("")).operation(policy_of("pay")).error().code(),
-              "records-hidden");
+    EXPECT_EQ(engine_on(store, with_settings("")).operation(policy_of("pay")).error().code(), "records-hidden");
 }
 
 TEST(EarlierRecords, a_purge_with_the_seen_status_spares_a_settled_record) {
