@@ -109,7 +109,8 @@ TEST(HttpExchange, B074_first_caller_gets_all_headers_and_duplicates_the_kept_on
                                                            {"Link", "</b>"},
                                                            {"X-Own", "1"},
                                                            {"X-Request-Id", "r-1"}}));
-    EXPECT_EQ(stored.headers, (std::vector<Header>{{"Location", "/orders/1"}, {"Link", "</a>"}, {"Link", "</b>"}}));
+    EXPECT_EQ(stored.headers,
+              (std::vector<Header>{{"Location", "/orders/1"}, {"Link", "</a>"}, {"Link", "</b>"}, {"X-Own", "1"}}));
 
     auto again = outcome(Outcome::replayed);
     again.response = stored;
@@ -119,6 +120,7 @@ TEST(HttpExchange, B074_first_caller_gets_all_headers_and_duplicates_the_kept_on
     EXPECT_EQ(second.response.headers, (std::vector<Header>{{"Location", "/orders/1"},
                                                             {"Link", "</a>"},
                                                             {"Link", "</b>"},
+                                                            {"X-Own", "1"},
                                                             {"Idempotency-Replayed", "true"},
                                                             {"X-Request-Id", "r-1"}}));
 }

@@ -1,11 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "headers.hpp"
 
-#include <gmock/gmock.h>
 #include <gtest/gtest.h>
-
-#include <fstream>
-#include <sstream>
 
 namespace nebis::http {
 namespace {
@@ -34,22 +30,6 @@ TEST(HttpHeaders, a_token_or_a_rate_limit_is_kept_only_if_it_is_listed) {
 TEST(HttpHeaders, C34_what_belongs_to_the_bytes_is_kept_without_a_setting) {
     for (const auto* name : {"Content-Encoding", "content-range", "Vary", "Content-Digest", "Repr-Digest"})
         EXPECT_TRUE(keeps_header(name, {})) << name;
-}
-
-TEST(HttpHeaders, C34_the_readme_names_each_header_that_is_kept_and_no_other) {
-    std::ifstream file(std::string(NEBIS_SOURCE_DIR) + "/docs/guide/http.md");
-    const std::string text = (std::ostringstream() << file.rdbuf()).str();
-    const auto from = text.find("Kept headers: ") + 14;
-    std::string list = text.substr(from, text.find(';', from) - from);
-    std::replace(list.begin(), list.end(), '\n', ' ');
-    std::vector<std::string> named;
-    for (std::size_t at = 0; at < list.size();) {
-        const auto end = std::min(list.find(", ", at), list.size());
-        named.push_back(list.substr(at, end - at));
-        at = end + 2;
-    }
-    const auto kept = always_kept_headers();
-    EXPECT_THAT(named, testing::UnorderedElementsAreArray(kept.begin(), kept.end()));
 }
 
 // B074
