@@ -72,12 +72,12 @@ class QuickStart(GatewayTest):
         result = self.run_program(*command)
         self.assertEqual(result.returncode, 5, result.stderr)
         for text in "defaults", place, "docs/operate/upgrade.md":
-            self.assertIn(text, result.stderr)
+            self.assertRegex(result.stderr, text)
 
     def test_lower_defaults_stop_the_start(self):
         demo = (NEBIS, "gateway", "--demo", "--listen", "127.0.0.1:0")
         for version in "0.2", "0.3", "0.4", "0.5", "0.6":
-            self.assert_refused("--defaults", *demo, "--defaults", version)
+            self.assert_refused("--(set )?defaults", *demo, "--defaults", version)
         self.assert_refused("NEBIS__IDEMPOTENT__DEFAULTS", "env", "NEBIS__IDEMPOTENT__DEFAULTS=0.6", *demo)
         for place, settings in (("nebis.yaml", {"top": {"defaults": 0.6}}),
                                 ("routes.orders.defaults", {"routes": {"orders": route(defaults="0.6")}})):

@@ -113,7 +113,8 @@ class Records(GatewayTest):
             self.post(f"key-{number}")
         self.assertEqual(len(self.json("records", "list", "--status", "SUCCESS,fail", "--since", "1h")), 5)
         self.assertEqual(self.json("records", "list", "--until", "2020-01-01"), [])
-        self.assertEqual(self.json("records", "list", "--operation", "pay", "--status", "fail", "--since", ""), [])
+        self.assertEqual(self.json("records", "list", "--operation", "pay", "--status", "fail"), [])
+        self.assertIn("--since: the value is empty", self.nebis("records", "list", "--since", "", code=2).stderr)
         def misspelt():
             return self.nebis("records", "list", "--operation", "payy", code=2).stderr
         eventually(lambda: "did you mean" in misspelt(), "the gateway announcing its operation")

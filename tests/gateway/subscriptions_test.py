@@ -8,7 +8,13 @@ import sqlite3
 import time
 
 from deliveries import SECRET, WebhookTest, encoded, mac
-from support import eventually, main
+from support import NEBIS, eventually, main
+
+# The note with which release 0.8.0 announces an operation.
+RECORDED_NOTE = ('{"key_rule":"expression #headers[\'webhook-id\'] ?: #headers[\'svix-id\'], per caller",'
+                 '"mode":"execute","enforcement":"enforce","on_unknown":"hold","retention":691200000,"resolver":false,'
+                 '"tables":["primary/idempotent_record"],"warnings":[],"lease":10000,"lock":"","local_cache":5000,'
+                 '"max_response_bytes":1048576,"sealed":false}')
 
 
 def with_checksum(data):
@@ -22,6 +28,12 @@ def with_checksum(data):
 
 
 class Subscriptions(WebhookTest):
+    """The table is new, so no key of an earlier release is reserved."""
+
+    def sql(self, statement, *values):
+        with contextlib.closing(sqlite3.connect(self.folder / "records.db")) as database, database:
+            return database.execute(statement, values).fetchall()
+
     def copy(self, provider, subscription, counter=0, query=""):
         """Delivers the event e1. Without a subscription, it has the key that release 0.3.0 gave every copy."""
         if provider == "stripe":
@@ -34,24 +46,8 @@ class Subscriptions(WebhookTest):
         headers.pop(name, None)
         return self.deliver(provider, (body, headers | ({name: subscription} if subscription else {})))
 
-    def test_each_copy_arrives_once(self):
-        self.start_providers(store="sqlite")
-        self.service.handler = self.service.create
-        for provider in "stripe", "github", "shopify":
-            with self.subTest(provider):
-                first = {name: self.assert_fresh(self.copy(provider, name)) for name in ("2024-06-20", "other")}
-                self.assertIn("e1", self.service.last.get("Idempotency-Key"))
-                for name, response in first.items():
-                    self.assert_replay(self.copy(provider, name, 1), response)
-                self.assertEqual(self.reserved_keys(provider), 1, "an older instance must not run it")
-        for provider in "github", "shopify":
-            self.assertGreaterEqual(self.copy(provider, None).status, 500)
-        self.assert_runs(6)
-
     def reserved_keys(self, provider):
-        with contextlib.closing(sqlite3.connect(self.folder / "records.db")) as database:
-            query = "SELECT count(*) FROM idempotent_record WHERE biz_type = ? AND status = 5"
-            return database.execute(query, [provider]).fetchone()[0]
+        return len(self.sql("SELECT 1 FROM idempotent_record WHERE biz_type = ? AND status = 5", provider))
 
     def start_endpoints(self, *secrets):
         (self.folder / "secrets").write_text("".join(f"whsec_{encoded(one)}\n" for one in secrets))
@@ -64,12 +60,27 @@ class Subscriptions(WebhookTest):
         return self.settled(None, b"{}", {"webhook-id": event, "webhook-timestamp": now,
                                           "webhook-signature": f"v1,{signature}"}, target="/events" + query)
 
+    def assert_reserved(self, provider, count_after_upgrade):
+        self.assertEqual(self.reserved_keys(provider), 0)
+
+    def test_each_copy_arrives_once(self):
+        self.start_providers(store="sqlite")
+        self.service.handler = self.service.create
+        for provider in "stripe", "github", "shopify":
+            with self.subTest(provider):
+                first = {name: self.assert_fresh(self.copy(provider, name)) for name in ("2024-06-20", "other")}
+                self.assertIn("e1", self.service.last.get("Idempotency-Key"))
+                for name, response in first.items():
+                    self.assert_replay(self.copy(provider, name, 1), response)
+                self.assert_reserved(provider, 1)
+        self.assert_runs(6)
+
     def test_each_query_is_an_endpoint_whatever_its_secret_is(self):
         self.start_endpoints(b"old")
         queries = ["?for=billing", "?for=mail", ""]
         firsts = {(event, query): self.assert_fresh(self.to_endpoint(query, b"old", event))
                   for event, order in (("e1", queries), ("e2", queries[::-1])) for query in order}
-        self.assertEqual(self.reserved_keys("events"), 1, "release 0.4.0 must not run e1 again")
+        self.assert_reserved("events", 1)  # release 0.4.0 must not run e1 again
         self.gateway.stop()
         self.start_endpoints(b"new", b"newer")
         for (event, query), first in firsts.items():
@@ -82,24 +93,63 @@ class Subscriptions(WebhookTest):
         firsts = {query: self.assert_fresh(self.copy("stripe", "2024-06-20", 0, query)) for query in ("?a", "", "?b")}
         for query, first in firsts.items():
             self.assert_replay(self.copy("stripe", "2024-06-20", 1, query), first)
-        self.assertEqual(self.reserved_keys("stripe"), 2, "those of releases 0.3.0 and 0.4.0")
+        self.assert_reserved("stripe", 2)  # those of releases 0.3.0 and 0.4.0
+
+
+class SubscriptionsAfterAnUpgrade(Subscriptions):
+    """Release 0.8.0 has used the table, so it may hold records of any release."""
+
+    def setUp(self):
+        super().setUp()
+        self.configure(store="sqlite")
+        migration = self.run_program(NEBIS, "migrate", "up", "--config", "nebis.yaml")
+        self.assertEqual(migration.returncode, 0, migration.stderr)
+        for operation in "stripe", "github", "shopify", "events":
+            self.sql("INSERT INTO idempotent_note VALUES ('operation.b71ef1e3', ?, ?, ?)", operation,
+                     int(time.time() * 1000) + 86_400_000, RECORDED_NOTE)
+
+    def assert_reserved(self, provider, count_after_upgrade):
+        self.assertEqual(self.reserved_keys(provider), count_after_upgrade)
+
+    def test_the_key_of_an_older_release_does_not_run_after_the_new_one(self):
+        self.start_providers(store="sqlite")
+        for provider in "github", "shopify":
+            self.assert_fresh(self.copy(provider, "7"), 200)
+            self.assertGreaterEqual(self.copy(provider, None).status, 500)
+        self.assert_runs(2)
+
+    def test_redeliveries_do_not_run_after_the_old_keys_have_ended(self):
+        self.start_endpoints(b"old")
+        firsts = {(event, query): self.assert_fresh(self.to_endpoint(query, b"old", event)) for event, query in (
+            ("e1", "?for=billing"), ("e1", ""), ("e2", ""), ("e2", "?for=billing"), ("e3", "?for=mail"))}
+        self.gateway.stop()
+        # Every record is newer than this time, so the old keys end while their reservations remain.
+        self.sql("UPDATE idempotent_note SET body = json_set(body, '$.old_keys_before', 1) WHERE name = 'events'")
+        self.start_endpoints(b"old")
+        self.assert_logged("no record is left under a key of an earlier release")
+        for event, query in ("e3", ""), ("e4", "?for=billing"), ("e4", ""):
+            firsts[event, query] = self.assert_fresh(self.to_endpoint(query, b"old", event))
+        for (event, query), first in firsts.items():
+            self.assert_replay(self.to_endpoint(query, b"old", event), first)
+        self.assertEqual(self.reserved_keys("events"), 2, "those of e1 and e3")
+        self.assert_runs(8)
 
     def test_a_redelivery_with_a_query_finds_the_record_of_release_0_4(self):
         self.start_endpoints(b"old")
         first = self.assert_fresh(self.to_endpoint("", b"old"))
         self.gateway.stop()
         # Release 0.4.0 has the same key for every query, and does not note whose record it is.
-        with contextlib.closing(sqlite3.connect(self.folder / "records.db")) as database, database:
-            [(stored,)] = database.execute("SELECT response_body FROM idempotent_record")
-            unmarked = with_checksum(stored[:-4].replace(b"Nebis-First-Origin", b"Some-Other-Header1"))
-            database.execute("UPDATE idempotent_record SET request_body = NULL, response_body = ?", [unmarked])
+        [(stored,)] = self.sql("SELECT response_body FROM idempotent_record")
+        unmarked = with_checksum(stored[:-4].replace(b"Nebis-First-Origin", b"Some-Other-Header1"))
+        self.sql("UPDATE idempotent_record SET request_body = NULL, response_body = ?", unmarked)
         self.start_endpoints(b"old")
         self.assert_replay(self.to_endpoint("?for=billing", b"old"), first)
         self.assert_runs(1)
 
     def test_a_redelivery_finds_the_record_of_an_older_release(self):
         for checks in True, False:
-            self.start_providers(top={"check_previous_keys": checks})
+            self.sql("DELETE FROM idempotent_record")
+            self.start_providers(store="sqlite", top={"check_previous_keys": checks})
             for provider in "stripe", "github", "shopify":
                 first = self.assert_fresh(self.copy(provider, None), 200)
                 self.assert_replay(self.copy(provider, "2024-06-20", 1), first)
@@ -107,8 +157,8 @@ class Subscriptions(WebhookTest):
         self.assert_runs(6)
 
     def test_a_roll_out_keeps_the_events_of_an_older_release(self):
-        self.start(routes={"github": {"paths": "/github/**", "enforce_percent": 50,
-                                      "webhook": {"provider": "github", "secret": SECRET}}})
+        self.start(store="sqlite", routes={"github": {"paths": "/github/**", "enforce_percent": 50,
+                                                      "webhook": {"provider": "github", "secret": SECRET}}})
         self.answer(200, b"success")
         enforced = set()
         for number in range(30):
