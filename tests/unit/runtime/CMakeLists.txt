@@ -9,6 +9,7 @@ nebis_test(runtime_test
     LABELS unit
     TIMEOUT 30)
 nebis_test(many_keys_long_test SOURCES engine/many_keys_long_test.cpp LINK Nebis::core Nebis::memory Nebis::local Nebis::sqlite LABELS long TIMEOUT 600)
+nebis_test(old_keys_test SOURCES engine/old_keys_test.cpp LINK Nebis::core Nebis::memory Nebis::local LABELS unit)
 nebis_test(scheduled_cleanup_test SOURCES maintenance/scheduled_cleanup_test.cpp LINK Nebis::core Nebis::memory Nebis::local LABELS unit)
 # These use SQLite. Their helpers have the same names as those of runtime_test, so they are a second program.
 nebis_test(engine_on_sqlite_test
