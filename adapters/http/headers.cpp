@@ -116,8 +116,6 @@ std::vector<Header> end_to_end(std::vector<Header> headers) {
     return left;
 }
 
-std::span<const std::string_view> always_kept_headers() noexcept { return always_kept; }
-
 bool may_replay_header(std::string_view name) noexcept {
     return !base::is_credential_header(name) && !among(of_the_hop, name);
 }

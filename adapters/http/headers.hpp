@@ -5,7 +5,6 @@
 #include "nebis/request.hpp"
 
 #include <optional>
-#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -34,9 +33,6 @@ bool valid_header(const Header& header) noexcept;
 /// those that `Connection` names.
 std::vector<Header> end_to_end(std::vector<Header> headers);
 
-/// The headers that a duplicate needs to interpret the stored body and to locate the created resource.
-std::span<const std::string_view> always_kept_headers() noexcept;
-
 /// False for credentials, and for headers that belong to one connection or that the transport writes.
 bool may_replay_header(std::string_view name) noexcept;
 
@@ -44,7 +40,7 @@ bool may_replay_header(std::string_view name) noexcept;
 /// X-Auth-Token, unless `further` names them and they may be replayed.
 void remove_unlisted_credentials(std::vector<Header>& headers, const std::vector<std::string>& further) noexcept;
 
-/// True if the header is stored with a response: it is in `always_kept_headers` or in `further`. Credentials,
+/// True if the header is stored with a response: a duplicate needs it, or it is in `further`. Credentials,
 /// per-response headers and hop-by-hop headers are never stored, even if `further` names them.
 bool keeps_header(std::string_view name, const std::vector<std::string>& further) noexcept;
 

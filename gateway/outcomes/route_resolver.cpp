@@ -58,7 +58,7 @@ private:
         sent.tenant = tenant;
 
         Resolution first = ask(sent, deadline);
-        if (has_api_keys_ && first.kind == Resolution::Kind::did_not_happen) {
+        if (has_api_keys_ && first.kind == Resolution::Kind::did_not_happen && has_old_records()) {
             // Release 0.6.0 sent such requests without a caller. A match may be another caller's, so it only holds.
             sent.caller = {};
             if (ask(sent, deadline).kind != Resolution::Kind::did_not_happen) return {};

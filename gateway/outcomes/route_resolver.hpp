@@ -16,8 +16,9 @@ class RouteResolver : public OutcomeResolver, public RecordResolver, public iden
 public:
     Resolution resolve(const Record&, Deadline) final { return {}; }  // the record alone does not name the attempt
 
-    /// Set it before the route serves requests.
+    /// Set these before the route serves requests.
     std::function<void(const Error&)> on_failure = [](const Error&) {};
+    std::function<bool()> has_old_records = [] { return true; };
 };
 
 /// The resolver of `resolver-url`, which is a URL or a path on the route's upstream.

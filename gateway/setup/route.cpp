@@ -2,6 +2,7 @@
 #include "setup/route.hpp"
 
 #include "base/ascii.hpp"
+#include "base/route_rules.hpp"
 #include "callers/resolver.hpp"
 #include "headers.hpp"
 #include "identify/request_forms.hpp"
@@ -306,9 +307,11 @@ Route read_route(const Section& gateway, const std::string& name, RouteParts& pa
     return route;
 }
 
-void report_resolver_failures(const Route& route, std::function<void(const Error&)> report) {
-    if (auto* resolver = dynamic_cast<RouteResolver*>(route.policy.outcome_resolver.get()))
-        resolver->on_failure = std::move(report);
+void connect_resolver(const Route& route, const Engine& engine, std::function<void(const Error&)> report) {
+    auto* const resolver = dynamic_cast<RouteResolver*>(route.policy.outcome_resolver.get());
+    if (!resolver) return;
+    resolver->on_failure = std::move(report);
+    resolver->has_old_records = base::watch_old_records(engine, route.policy.operation);
 }
 
 }  // namespace nebis::gateway

@@ -86,7 +86,7 @@ struct RouteParts {
 Route read_route(const Section& gateway, const std::string& name, RouteParts& parts, bool implicit);
 
 /// Call it before the route serves requests.
-void report_resolver_failures(const Route& route, std::function<void(const Error&)> report);
+void connect_resolver(const Route& route, const Engine& engine, std::function<void(const Error&)> report);
 
 /// The presentation that the `http.*` settings ask for.
 http::Presentation read_presentation(const Configuration& configuration);

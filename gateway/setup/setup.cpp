@@ -185,13 +185,15 @@ Result<void> register_routes(Setup& setup, const Setup* replaced, const Configur
         policies.push_back(route.policy);
         const char* const message = route.receipts ? "receipts cannot decide" : "the resolver gave no valid answer";
         // The engine owns the resolver, so the resolver must not own the engine.
-        report_resolver_failures(route, [&log = telemetry::log_of(engine).log, name = route.name, message,
-                                         limit = std::make_shared<telemetry::LogLimit>()](const Error& error) {
-            const std::string detail = error.text();
-            telemetry::Event event{
-                .level = telemetry::Level::warn, .message = message, .operation = name, .detail = detail};
-            if (limit->admit(event)) log.write(event);
-        });
+        connect_resolver(
+            route, engine,
+            [&log = telemetry::log_of(engine).log, name = route.name, message,
+             limit = std::make_shared<telemetry::LogLimit>()](const Error& error) {
+                const std::string detail = error.text();
+                telemetry::Event event{
+                    .level = telemetry::Level::warn, .message = message, .operation = name, .detail = detail};
+                if (limit->admit(event)) log.write(event);
+            });
     }
     auto operations = detail::reload_routes(engine, configuration, policies, routing_of(setup, replaced));
     if (!operations) return std::move(operations).error();

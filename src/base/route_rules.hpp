@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <exception>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -25,6 +26,10 @@ bool names_no_key(const Operation& operation);
 bool should_wait_for_double_click(const Engine& engine, const Policy& policy);
 /// Notes the request as its caller's latest, and returns its series; see base/repeat_rules.hpp. It blocks.
 Result<std::uint64_t> note_request(const Engine& engine, const Operation& operation, const Request& request);
+
+/// Returns a function that is false once the operation can have no record of an earlier release. It does not keep the
+/// engine alive.
+std::function<bool()> watch_old_records(const Engine& engine, std::string operation);
 
 /// Empty unless the operation's key is an expression.
 std::string key_expression_of(const Operation& operation);

@@ -51,6 +51,13 @@ class Resolvers(WebhookTest):
         ada, bob = {"X-Api-Key": "secret-of-ada"}, {"X-Api-Key": "secret-of-bob"}
         self.assertEqual([self.post(headers=one).status for one in (ada, ada, bob)], [502, 201, 502])
         self.assertNotIn("secret", repr(self.saved))
+        self.saved[-1] = ("k1", "")
+        self.assert_fresh(self.post(headers=bob), 502)
+
+    def test_api_key_route_that_may_have_old_records_also_asks_without_a_caller(self) -> None:
+        self.start(top={"key_rule_guard": False}, routes={"orders": route(caller="api-key", resolver_url=PATH)})
+        bob = {"X-Api-Key": "secret-of-bob"}
+        self.assert_fresh(self.post(headers=bob), 502)
         self.saved[-1] = ("k1", "")  # as release 0.6.0 sent it
         self.assert_problem(self.post(headers=bob), 409, "outcome-unknown")
 

@@ -49,6 +49,14 @@ Result<std::uint64_t> note_request(const Engine& engine, const Operation& operat
                                         std::chrono::steady_clock::now() + settings.budget / 2);
 }
 
+std::function<bool()> watch_old_records(const Engine& engine, std::string operation) {
+    return [weak = std::weak_ptr(engine.core()->context()), name = std::move(operation)] {
+        const auto context = weak.lock();
+        const auto state = context ? context->find_operation(name) : nullptr;
+        return !state || state->uses_old_keys();
+    };
+}
+
 std::string key_expression_of(const Operation& operation) {
     const KeyRule& key = operation.state()->settings.key;
     return key.kind() == KeyRule::Kind::expression ? std::string(key.text()) : std::string();
