@@ -79,8 +79,9 @@ class QuickStart(GatewayTest):
         for version in "0.2", "0.3", "0.4", "0.5", "0.6":
             self.assert_refused("--(set )?defaults", *demo, "--defaults", version)
         self.assert_refused("NEBIS__IDEMPOTENT__DEFAULTS", "env", "NEBIS__IDEMPOTENT__DEFAULTS=0.6", *demo)
-        for place, settings in (("nebis.yaml", {"top": {"defaults": 0.6}}),
-                                ("routes.orders.defaults", {"routes": {"orders": route(defaults="0.6")}})):
+        for place, settings in ((r"nebis.yaml:\d+:\d+: defaults", {"top": {"defaults": 0.6}}),
+                                (r"nebis.yaml:\d+:\d+: .*orders.defaults",
+                                 {"routes": {"orders": route(defaults="0.6")}})):
             self.configure(**settings)
             self.assert_refused(place, NEBIS, "gateway", "--config", "nebis.yaml")
 
