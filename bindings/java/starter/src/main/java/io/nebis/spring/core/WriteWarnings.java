@@ -42,7 +42,7 @@ final class WriteWarnings {
         }
         if (!facts.exit().isFailure()) {
             succeeded(facts, watch);
-        } else if (facts.exit() == Exit.TEMPORARY_EXCEPTION && decision.reason() == Reason.EXIT) {
+        } else if (facts.exit() == Exit.TEMPORARY_EXCEPTION && decision.reason() == Reason.EXCEPTION_AFTER_WRITE) {
             warn("has met a temporary exception after a commit. Retries get that exception, although the rows exist. "
                     + "If that commit completes the request, name its method in commitsIn" + GUIDE);
         }

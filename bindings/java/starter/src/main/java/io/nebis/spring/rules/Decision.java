@@ -40,16 +40,8 @@ public record Decision(Action action, Certainty certainty, Reason reason) {
         }
     }
 
-    /** Which fact has decided. */
+    /** Why the attempt ends so, where that changes a warning or the stored text. */
     public enum Reason {
-        EVIDENT, EARLIER_EFFECT, COMPLETION, DECLARATION, HALF_DONE, DOUBTFUL_WRITE, TRANSACTION, EXIT
-    }
-
-    Decision(Certainty certainty, Reason reason) {
-        this(Action.of(certainty), certainty, reason);
-    }
-
-    Decision with(Action other) {
-        return new Decision(other, certainty, reason);
+        EVIDENT, DECLARATION, HALF_DONE, DOUBTFUL_WRITE, EXCEPTION_AFTER_WRITE, OTHER
     }
 }
