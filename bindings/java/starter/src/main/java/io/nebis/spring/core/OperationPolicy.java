@@ -239,12 +239,15 @@ final class OperationPolicy {
         return chosen;
     }
 
-    /** For a method without {@code effects}, whose mode, claim or window may say as much. */
+    /** For a method without {@code effects}, whose own mode, claim or window may say as much. */
     private DeclaredEffects impliedEffects(Method method) {
-        if (commitsWithRows() || claimsInside() && !isOwn("mode")) {
+        if (isOwn("mode")) {
+            return commitsWithRows() ? DeclaredEffects.DATABASE : DeclaredEffects.EXTERNAL;
+        }
+        if (claimsInside()) {
             return DeclaredEffects.DATABASE;
         }
-        if (!mode().isEmpty() || hasWindow) {
+        if (hasWindow) {
             return DeclaredEffects.EXTERNAL;
         }
         if (parent != null) {

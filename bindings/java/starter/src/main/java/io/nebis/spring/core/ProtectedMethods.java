@@ -196,7 +196,8 @@ final class ProtectedMethods {
         }
         throw new IllegalArgumentException(other.targetClass().getName() + "." + other.method().getName()
                 + "() also has the bizType '" + method.name() + "', so one would get the other's value and not run. If "
-                + "they do the same work, set shared = true on both. Otherwise rename one. If it already has records, "
-                + "add settings = \"previous-names=" + method.name() + "\" to it, or their retries run again");
+                + "they do the same work, set shared = true on both. Otherwise give each a new bizType. If they have "
+                + "records, also set nebis.idempotent.operations.<bizType>.previous-names=" + method.name()
+                + " for each, or their retries run again");
     }
 }

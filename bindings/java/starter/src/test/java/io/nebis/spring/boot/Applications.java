@@ -13,6 +13,7 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
+import javax.sql.DataSource;
 import org.springframework.boot.Banner;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
@@ -22,8 +23,10 @@ import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.env.MapPropertySource;
+import org.springframework.core.io.ClassPathResource;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;
 
 /** Starts small applications with only the auto-configurations that a test names. */
 public final class Applications {
@@ -75,6 +78,20 @@ public final class Applications {
         new JdbcTemplate(new DriverManagerDataSource(server + "/postgres", "admin", "admin-secret"))
                 .execute("CREATE DATABASE " + name + " OWNER app");
         return server + "/" + name;
+    }
+
+    /** Creates a database with the rows of old-records.sql, as if they were written now. Its URL has the login. */
+    public static String databaseWithOldRecords() {
+        String url = newPostgresDatabase() + "?user=app&password=app-secret";
+        DataSource database = new DriverManagerDataSource(url);
+        new ResourceDatabasePopulator(new ClassPathResource("META-INF/nebis/sql/postgres/schema.sql"),
+                new ClassPathResource("META-INF/nebis/sql/postgres/admin.sql"),
+                new ClassPathResource("old-records.sql")).execute(database);
+        new JdbcTemplate(database).update("""
+                UPDATE idempotent_record SET create_time = now - update_time + create_time, lease_expire_time = now,
+                    expire_time = now - update_time + expire_time, update_time = now
+                FROM (SELECT ? AS now) clock""", System.currentTimeMillis());
+        return url;
     }
 
     public static ConfigurableApplicationContext start(String... properties) {

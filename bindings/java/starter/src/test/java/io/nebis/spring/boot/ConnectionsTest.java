@@ -113,7 +113,7 @@ class ConnectionsTest {
                 "nebis.idempotent.datasources.primary.username=nebis", "nebis.idempotent.lock.database=4"))
                 .containsExactly("primary.ssl-mode=preferred", "primary.url=jdbc:mysql://db/shop",
                         "primary.username=nebis", "lock.address=[::1]:6379", "lock.cache-only=true", "lock.database=4",
-                        "lock.driver=redis");
+                        "lock.driver=redis", "lock.skip-atomic=true");
         assertThat(resolved(Map.of(), database, redis, Applications.MEMORY, "nebis.idempotent.lock.driver=local"))
                 .containsExactly("primary.driver=memory", "lock.driver=local");
     }

@@ -78,13 +78,13 @@ class SettingsTest {
     }
 
     @Test
-    void readsTheVersionOfTheDefaults() throws IOException {
-        assertThat(read("nebis.idempotent: {defaults: 0.3, operations.payOrder.defaults: '0.2'}", Map.of())
-                .assignments()).containsExactlyInAnyOrder("defaults=0.3", "operations.payOrder.defaults=0.2");
-        assertThat(read("nebis.defaults: 0.3", Map.of()).assignments()).containsExactly("defaults=0.3");
+    void passesTheSettingDefaultsOn() throws IOException {
+        assertThat(read("nebis.idempotent: {defaults: 0.7, operations.payOrder.defaults: '0.7'}", Map.of())
+                .assignments()).containsExactlyInAnyOrder("defaults=0.7", "operations.payOrder.defaults=0.7");
+        assertThat(read("nebis.defaults: 0.7", Map.of()).assignments()).containsExactly("defaults=0.7");
         for (String variable : new String[] {"NEBIS_DEFAULTS", "NEBIS__IDEMPOTENT__DEFAULTS"}) {
-            assertThat(read("nebis.idempotent.defaults: 0.2", Map.of(variable, "0.3")).assignments())
-                    .containsExactly("defaults=0.3");
+            assertThat(read("nebis.idempotent.defaults: v0.7.0", Map.of(variable, "0.7")).assignments())
+                    .containsExactly("defaults=0.7");
         }
     }
 

@@ -84,7 +84,7 @@ class AbandonedRequestsTest {
         }
 
         @Idempotent(bizType = "member", keyExpression = "#cart.order", scope = "caller", onAbandoned = "callback",
-                steps = "pack", settings = "defaults=0.6")
+                steps = "pack")
         public String forMembers(Cart cart) {
             return pack(cart);
         }

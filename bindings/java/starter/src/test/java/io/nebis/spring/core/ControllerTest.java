@@ -145,7 +145,7 @@ class ControllerTest {
         }
 
         @PostMapping("/entity")
-        @Idempotent(keyFromHeader = "Idempotency-Key", effects = "undeclared", settings = "defaults=0.3")
+        @Idempotent(keyFromHeader = "Idempotency-Key")
         public ResponseEntity<?> entity(@RequestParam int status) {
             return ResponseEntity.status(status).header("Location", "/order/7").header("Set-Cookie", "session=secret")
                     .header("Authorization", "Bearer secret").header("X-Auth-Token", "secret").header("X-Shop", "7")
@@ -160,7 +160,7 @@ class ControllerTest {
         }
 
         @PostMapping("/refuse")
-        @Idempotent(effects = "undeclared", mode = "execute")
+        @Idempotent(finalExceptions = BizException.class)
         public R<OrderVO> refuse(@RequestParam String how) {
             RUNS.incrementAndGet();
             throw switch (how) {
@@ -295,11 +295,14 @@ class ControllerTest {
     }
 
     @Test
-    void someStatusesAreNotFinal() {
-        assertThat(post("/entity?status=429", "", "Idempotency-Key", "busy").body()).contains("\"id\":1");
-        assertThat(post("/entity?status=429", "", "Idempotency-Key", "busy").body()).contains("\"id\":2");
-        assertThat(post("/entity?status=504", "", "Idempotency-Key", "lost").statusCode()).isEqualTo(504);
-        assertAnswer(409, "outcome-unknown", post("/entity?status=504", "", "Idempotency-Key", "lost"));
+    void everyStatusOfAnExternalMethodIsReplayed() {
+        for (String status : List.of("429", "504")) {
+            var first = post("/entity?status=" + status, "", "Idempotency-Key", status);
+            var second = post("/entity?status=" + status, "", "Idempotency-Key", status);
+            assertThat(second.statusCode()).isEqualTo(first.statusCode()).hasToString(status);
+            assertThat(second.body()).isEqualTo(first.body());
+        }
+        assertThat(RUNS).hasValue(2);
     }
 
     @Test

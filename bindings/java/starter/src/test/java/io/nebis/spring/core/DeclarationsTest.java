@@ -9,19 +9,26 @@ import io.nebis.spring.Idempotent;
 import io.nebis.spring.IdempotentException;
 import io.nebis.spring.NotExecutedException;
 import io.nebis.spring.boot.Applications;
+import io.nebis.spring.effects.DeclaredEffects;
 import jakarta.servlet.http.HttpSession;
+import java.lang.reflect.Method;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.aop.framework.Advised;
+import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.util.ClassUtils;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.SessionAttribute;
 
@@ -30,7 +37,7 @@ import org.springframework.web.bind.annotation.SessionAttribute;
 class DeclarationsTest {
     private static final String DATABASE = "nebis.idempotent.effects=database";
 
-    static class Undeclared {
+    static class Bare {
         @Idempotent
         public void pay(long id) { }
 
@@ -93,9 +100,36 @@ class DeclarationsTest {
 
     @Test
     void oneErrorListsAllMethodsWithoutEffects() {
-        String list = "change: " + Undeclared.class.getName() + ".pay(), " + Undeclared.class.getName() + ".refund().";
-        assertThat(Applications.failure(Contexts.withoutEffects(Undeclared.class).properties(Applications.MEMORY)))
-                .contains(list, "effects = \"database\"", "effects = \"external\"");
+        String list = "change: " + Bare.class.getName() + ".pay(), " + Bare.class.getName() + ".refund().";
+        for (String general : List.of("nebis.idempotent.enabled=true", "nebis.idempotent.mode=execute")) {
+            assertThat(Applications.failure(Contexts.withoutEffects(Bare.class)
+                    .properties(Applications.MEMORY, general)))
+                    .contains(list, "effects = \"database\"", "effects = \"external\"");
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+        # general effects, own setting, result
+                , mode=execute, EXTERNAL
+                , mode=mark,    EXTERNAL
+        database, mode=execute, EXTERNAL
+        database, mode=mark,    EXTERNAL
+                , mode=atomic,  DATABASE
+                , mode=hooked,  DATABASE
+                , claim=inside, DATABASE
+        database, mode=hooked,  DATABASE
+        external, mode=atomic,  DATABASE
+        external, claim=inside, DATABASE
+        """)
+    void anOwnModeOrClaimImpliesTheEffects(String general, String own, DeclaredEffects expected) {
+        assertThat(effectsOf("pay", general, own)).isEqualTo(expected);
+    }
+
+    @Test
+    void aWindowIsExternalUnlessTheGeneralSettingSaysOtherwise() {
+        assertThat(effectsOf("save", null, "compare=key")).isEqualTo(DeclaredEffects.EXTERNAL);
+        assertThat(effectsOf("save", "database", "compare=key")).isEqualTo(DeclaredEffects.DATABASE);
     }
 
     @Test
@@ -127,8 +161,10 @@ class DeclarationsTest {
 
     @Test
     void wrongAndContradictoryValuesStopTheStart() {
-        assertRefused("effects is 'db'; write \"database\" or \"external\"", Booking.class, "declared=db");
-        for (String setting : List.of("mode=atomic", "unlisted=fail", "claim=inside")) {
+        assertRefused("effects is 'db'; write \"database\" if", Booking.class, "declared=db");
+        assertRefused("effects is 'undeclared'; write \"database\" if", Booking.class, "declared=undeclared");
+        assertRefused("remove unlisted, set effects", Charge.class, "nebis.idempotent.operations.charge.unlisted=fail");
+        for (String setting : List.of("mode=atomic", "claim=inside")) {
             assertRefused("effects = \"external\" contradicts", Booking.class, "declared=external",
                     "nebis.idempotent.operations.book." + setting);
         }
@@ -147,6 +183,19 @@ class DeclarationsTest {
             assertThatThrownBy(() -> bank.charge(1)).isInstanceOf(IdempotentException.class);
             Contexts.assertProblem("outcome-unknown", () -> bank.charge(1));
         }
+    }
+
+    /** {@code general} may be null. */
+    private static DeclaredEffects effectsOf(String name, String general, String own) {
+        Method method = ClassUtils.getMethod(Bare.class, name, long.class);
+        ApplicationSettings settings = new ApplicationSettings(new DefaultListableBeanFactory());
+        String[] setting = own.split("=");
+        settings.take("operations." + OperationPolicy.defaultName(method, Bare.class) + "." + setting[0], setting[1]);
+        if (general != null) {
+            settings.take("effects", general);
+        }
+        return new OperationPolicy(method.getAnnotation(Idempotent.class), method, Bare.class, settings,
+                UnaryOperator.identity(), null).effects();
     }
 
     private static void assertRefused(String reason, Class<?> bean, String... properties) {

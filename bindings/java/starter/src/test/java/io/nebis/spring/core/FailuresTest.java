@@ -46,7 +46,7 @@ import org.springframework.http.HttpStatus;
 import org.springframework.validation.annotation.Validated;
 import org.springframework.web.server.ResponseStatusException;
 
-/** What an undeclared method's exception means for the record, and what duplicates get while there is no value. */
+/** What an external method's exception means for the record, and what duplicates get while there is no value. */
 class FailuresTest {
     private static final AtomicInteger RUNS = new AtomicInteger();
     private static final ThreadLocal<Callable<String>> WORK = new ThreadLocal<>();
@@ -71,7 +71,8 @@ class FailuresTest {
 
     @Validated
     static class Service {
-        @Idempotent(bizType = "listed", finalExceptions = Refusal.class)
+        @Idempotent(bizType = "listed",
+                finalExceptions = {Refusal.class, NumberFormatException.class, ResponseStatusException.class})
         public String listed(String key) throws Exception {
             return work();
         }
@@ -137,10 +138,12 @@ class FailuresTest {
 
     @BeforeAll
     static void start() {
-        context = Contexts.perCaller(Service.class, Beans.class).properties("nebis.idempotent.mode=execute",
-                "forgeadmin.idempotent.retryable-exceptions[0]=org.springframework.dao.DataAccessException",
-                "forgeadmin.idempotent.retryable-exceptions[1]=java.util.concurrent.TimeoutException",
-                "forgeadmin.idempotent.operations.classified.exception-classifier=stateIsRetryable").run();
+        String own = "forgeadmin.idempotent.operations.";
+        context = Contexts.perCaller(Service.class, Beans.class).properties(
+                own + "listed.retryable-exceptions[0]=org.springframework.dao.DataAccessException",
+                own + "listed.retryable-exceptions[1]=java.util.concurrent.TimeoutException",
+                own + "classified.retryable-exceptions=org.springframework.dao.DataAccessException",
+                own + "classified.exception-classifier=stateIsRetryable").run();
         service = context.getBean(Service.class);
     }
 
@@ -158,7 +161,7 @@ class FailuresTest {
     @Test
     void retryableExceptionsReleaseTheKey() throws Exception {
         for (Exception failure : List.of(new DataIntegrityViolationException("x"), new NotExecutedException("x"),
-                new RepeatSubmitException("x"), new ResponseStatusException(HttpStatus.TOO_MANY_REQUESTS))) {
+                new RepeatSubmitException("x"))) {
             assertThat(service.listed(failOnce(failure))).isEqualTo("done");
         }
     }
@@ -166,11 +169,11 @@ class FailuresTest {
     @Test
     void otherExceptionsLeaveTheOutcomeUnknown() {
         for (Exception failure : List.of(new IllegalStateException(), new IOException("x"), new TimeoutException("x"),
-                new OutcomeUnknownException("x"))) {
+                new OutcomeUnknownException("x"), new IllegalArgumentException())) {
             String key = failOnce(failure);
             assertProblem("outcome-unknown", () -> service.listed(key));
         }
-        assertThat(RUNS).hasValue(4);
+        assertThat(RUNS).hasValue(5);
     }
 
     @Test
@@ -195,8 +198,8 @@ class FailuresTest {
     }
 
     @Test
-    void refusalsAreFinalByDefault() {
-        for (Exception failure : List.of(new IllegalArgumentException("negative"), new IllegalArgumentException(),
+    void refusalsAreThrownAgain() {
+        for (Exception failure : List.of(new NumberFormatException("negative"), new NumberFormatException(),
                 new ResponseStatusException(HttpStatus.NOT_FOUND, "no such order"), new RejectedException("no"))) {
             String key = failOnce(failure);
             assertThatThrownBy(() -> service.listed(key)).hasSameClassAs(failure).hasMessage(failure.getMessage());

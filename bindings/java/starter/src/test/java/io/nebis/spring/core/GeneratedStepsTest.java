@@ -148,16 +148,18 @@ class GeneratedStepsTest {
 
     @Test
     void everyProgramEndsLikeAnUninterruptedRun() {
-        assertThat(violations(ScriptedSteps.RULES, PROGRAMS)).isEmpty();
+        assertThat(violations(PROGRAMS)).isEmpty();
     }
 
     @Test
-    void theCheckFailsWithoutTheRules() {
-        assertThat(violations("nebis.idempotent.defaults=0.4", 40)).anyMatch(found -> found.contains("in place of"));
+    void theCheckFailsIfAStepRunsAgainAfterALostReply() {
+        String wrong = "nebis.idempotent.operations.blocking.act.retryable-exceptions=java.lang.IllegalStateException,"
+                + Closed.class.getName();
+        assertThat(violations(40, wrong)).anyMatch(found -> found.contains("in place of"));
     }
 
-    private static List<String> violations(String defaults, int programs) {
-        try (var context = Contexts.inMemory(Systems.class, Requests.class).properties(defaults).run()) {
+    private static List<String> violations(int programs, String... properties) {
+        try (var context = Contexts.inMemory(Systems.class, Requests.class).properties(properties).run()) {
             Requests requests = context.getBean(Requests.class);
             return IntStream.range(0, programs).mapToObj(seed -> {
                 world = new World(seed, context.getBean(IdempotentRecords.class));

@@ -82,7 +82,7 @@ class ListenerKindsTest {
         private final AtomicInteger runs = new AtomicInteger();
 
         @Override
-        @Idempotent(keyExpression = "#batch[0].keys", settings = {"defaults=0.4", "max-response-bytes=0"})
+        @Idempotent(keyExpression = "#batch[0].keys", settings = "max-response-bytes=0")
         public ConsumeConcurrentlyStatus consumeMessage(List<MessageExt> batch, ConsumeConcurrentlyContext context) {
             return runs.incrementAndGet() == 2 ? ConsumeConcurrentlyStatus.CONSUME_SUCCESS
                     : ConsumeConcurrentlyStatus.RECONSUME_LATER;

@@ -18,7 +18,6 @@ import reactor.core.scheduler.Schedulers;
 
 /** Steps of each kind, whose next runs a test can replace. */
 class ScriptedSteps {
-    static final String RULES = "nebis.idempotent.defaults=0.5";
     static final List<String> EFFECTS = new CopyOnWriteArrayList<>();
     /** By the name of a step, or by its item. Each is used once. */
     static final Map<String, Supplier<String>> NEXT_RUN = new ConcurrentHashMap<>();

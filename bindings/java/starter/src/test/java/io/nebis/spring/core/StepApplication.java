@@ -32,8 +32,8 @@ record StepApplication(ConfigurableApplicationContext context, Path folder) {
     static StepApplication startWith(Path folder, List<String> properties, Class<?>... beans) {
         return new StepApplication(Contexts.of(beans).sources(ControllerTest.Web.class)
                 .web(WebApplicationType.SERVLET).properties("server.port=0", "server.address=127.0.0.1",
-                        "nebis.idempotent.datasources.primary.url=" + url(folder), Applications.CREATE_SCHEMA,
-                        ScriptedSteps.RULES).properties(properties.toArray(String[]::new)).run(), folder);
+                        "nebis.idempotent.datasources.primary.url=" + url(folder), Applications.CREATE_SCHEMA)
+                .properties(properties.toArray(String[]::new)).run(), folder);
     }
 
     HttpResponse<String> post(String path, String body, String... headers) {

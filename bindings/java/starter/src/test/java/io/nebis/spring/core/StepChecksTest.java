@@ -90,9 +90,8 @@ class StepChecksTest {
     }
 
     @Test
-    void aCallThatNoRequestIsKnownToReachNeedsTheNewDefaults() {
-        Contexts.inMemory(Facade.class, Shop.class).run().close();
-        assertThatThrownBy(() -> Contexts.inMemory(Facade.class, Shop.class).properties(ScriptedSteps.RULES).run())
+    void aCallOnThisThatOtherBeansCanReachStopsTheStart() {
+        assertThatThrownBy(() -> Contexts.inMemory(Facade.class, Shop.class).run())
                 .hasMessageContaining("Facade.pay() calls this step on 'this'");
     }
 
@@ -102,9 +101,8 @@ class StepChecksTest {
     }
 
     @Test
-    void aListedStepWithoutAMethodStopsTheStartUnderTheNewDefaults() {
-        Contexts.inMemory(Shop.class).properties(ScriptedSteps.RULES).run().close();
-        assertThatThrownBy(() -> Contexts.inMemory(Shop.class).properties("nebis.idempotent.defaults=0.6").run())
+    void aListedStepWithoutAMethodStopsTheStart() {
+        assertThatThrownBy(() -> Contexts.inMemory(Shop.class).run())
                 .hasMessageContaining("no bean has a method with @IdempotentStep(\"charge\")");
         assertThatThrownBy(() -> Contexts.inMemory(Shop.class, WrongUndo.class).run())
                 .hasMessageContaining("it undoes 'reserv', but there is no such step");
@@ -112,7 +110,7 @@ class StepChecksTest {
 
     @Test
     void protectedCallsWithinOneBeanAreAccepted() {
-        try (var context = Contexts.inMemory(SelfInjected.class).properties(ScriptedSteps.RULES).run()) {
+        try (var context = Contexts.inMemory(SelfInjected.class).run()) {
             context.getBean(SelfInjected.class).checkout("order");
         }
     }

@@ -29,8 +29,7 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /** What the start asks about database steps, several undo steps and envelopes, and what the answers do. */
 class StepDeclarationsTest {
-    private static final String[] RULES = {"nebis.idempotent.defaults=0.7",
-        "nebis.idempotent.failure-expression=#result.code != 0"};
+    private static final String FAILURES = "nebis.idempotent.failure-expression=#result.code != 0";
     private static StepApplication application;
     private static Steps steps;
     private static Shop shop;
@@ -152,7 +151,7 @@ class StepDeclarationsTest {
 
     @BeforeAll
     static void start(@TempDir Path folder) {
-        application = StepApplication.startWith(folder, List.of(RULES), Database.class, Steps.class, Shop.class);
+        application = StepApplication.startWith(folder, List.of(FAILURES), Database.class, Steps.class, Shop.class);
         steps = application.context().getBean(Steps.class);
         shop = application.context().getBean(Shop.class);
     }
@@ -172,21 +171,18 @@ class StepDeclarationsTest {
     }
 
     @Test
-    void anOpenQuestionStopsTheStartOnlyWithTheNewDefaults() {
+    void anOpenQuestionStopsTheStart() {
         Map.of(Wallet.class, "set `stays` on 'first'", TwoUndos.class, "does not say how much",
                 ForeignEnvelope.class, "reserve(); failureExpression = \"!#result.success\" on",
-                Envelope.class, "failureExpression = \"#result.code != 0\" on").forEach((bean, message) -> {
-                    assertThatThrownBy(() -> Contexts.inMemory(Database.class, bean, Request.class).properties(RULES)
-                            .run()).hasStackTraceContaining(message);
-                    Contexts.inMemory(Database.class, bean, Request.class).properties(RULES)
-                            .run("--nebis.idempotent.defaults=0.6").close();
-                });
+                Envelope.class, "failureExpression = \"#result.code != 0\" on").forEach((bean, message) ->
+                assertThatThrownBy(() -> Contexts.inMemory(Database.class, bean, Request.class).properties(FAILURES)
+                        .run()).hasStackTraceContaining(message));
     }
 
     @Test
     void oneErrorNamesEveryOpenRequestAndAllThatShareTheStep() {
         assertThatThrownBy(() -> Contexts.inMemory(Database.class, Wallet.class, Request.class, OtherRequests.class)
-                .properties(RULES).run()).hasMessageContainingAll("operation 'open'", "operation 'renew'", "lookup",
+                .properties(FAILURES).run()).hasMessageContainingAll("operation 'open'", "operation 'renew'", "lookup",
                         "would apply to all of these requests: fee, open, renew")
                 .hasMessageNotContaining("cannot protect");
     }
@@ -195,7 +191,7 @@ class StepDeclarationsTest {
     void anExpressionThatNamesItsTypeAsksOnlyTheStepsOfThatType() {
         String general = "--nebis.idempotent.failure-expression=#result instanceof T(" + Reply.class.getName()
                 + ") and #result.code != 0";
-        assertThatThrownBy(() -> Contexts.inMemory(Envelope.class, Request.class).properties(RULES).run(general))
+        assertThatThrownBy(() -> Contexts.inMemory(Envelope.class, Request.class).properties(FAILURES).run(general))
                 .hasMessageContainingAll("Envelope.charge()", "instanceof").hasMessageNotContaining("third()");
     }
 

@@ -102,8 +102,8 @@ class UndoStepsTest {
 
     @BeforeAll
     static void start(@TempDir Path folder) {
-        application = StepApplication.startWith(folder, List.of("nebis.idempotent.defaults=0.6",
-                "nebis.idempotent.failure-expression=#result == 'no'"), Steps.class, Shop.class);
+        application = StepApplication.startWith(folder,
+                List.of("nebis.idempotent.failure-expression=#result == 'no'"), Steps.class, Shop.class);
         steps = application.context().getBean(Steps.class);
         shop = application.context().getBean(Shop.class);
     }

@@ -45,8 +45,8 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 /** What every broker's listeners must do. The containers give up on a failed message at once, as strict ones do. */
 abstract class BrokerCases {
     static final Duration PATIENCE = Duration.ofSeconds(60);
-    /** With these, a message whose outcome is unknown waits in place, and failures go to the container. */
-    static final String OLD_DEFAULTS = "nebis.listeners.on-unknown=hold";
+    /** A message whose outcome is unknown waits in place. */
+    static final String HOLD = "nebis.listeners.on-unknown=hold";
 
     /** The topic or queue, and the consumer group. */
     final String destination = "test-" + UUID.randomUUID();
@@ -324,13 +324,13 @@ abstract class BrokerCases {
 
     @Test
     void anUnknownOutcomeIsKeptUntilItMayRun() throws Exception {
-        try (var context = start(application(), OLD_DEFAULTS)) {
+        try (var context = start(application(), HOLD)) {
             leaveUnknown(context, "a");
             send("a");
             awaitAnswers(context, "outcome_unknown", 2);
         }
         await().atMost(PATIENCE).until(() -> remaining() == 1);
-        ConfigurableApplicationContext retrying = start(application(), OLD_DEFAULTS,
+        ConfigurableApplicationContext retrying = start(application(), HOLD,
                 "nebis.idempotent.on-unknown=retry", "nebis.idempotent.lock-expire-millis=4000");
         try (retrying) {
             awaitDone("a");
@@ -340,7 +340,8 @@ abstract class BrokerCases {
 
     @Test
     void otherFailuresReachTheApplicationsErrorHandling() {
-        try (var context = start(application(), OLD_DEFAULTS, "nebis.listeners.on-unknown=error-handler")) {
+        try (var context = start(application(), "nebis.listeners.on-unknown=error-handler",
+                "nebis.listeners.pause-on-outage=false")) {
             leaveUnknown(context, "unknown");
             effects.nextRun.put("poison", () -> {
                 throw new NotExecutedException("cannot be handled");
@@ -399,17 +400,23 @@ abstract class BrokerCases {
         await().atMost(PATIENCE).until(() -> remaining() == 0);
     }
 
-    /** A direct call stores what release 0.2.0 stored for a message: the hash of the arguments, as key and as hash. */
     @Test
-    void idsAreKeysAndEarlierRecordsStillAnswer() {
-        try (var context = start(plainApplication(), OLD_DEFAULTS)) {
-            call(context, "released");
-            send("content");
-            awaitDone("released", "content");
+    void aRedeliveryDoesNotRunIfItsRecordIsUnderTheOldKeyOfItsContent() throws Exception {
+        jdbcUrl = Applications.databaseWithOldRecords();
+        send("released");
+        redeliver();
+        try (var context = start(plainApplication())) {
+            send("new");
+            awaitAnswers(context, "replayed", 1);
+            awaitDone("new");
         }
+        await().atMost(PATIENCE).until(() -> remaining() == 0);
+    }
+
+    @Test
+    void idsAreKeys() {
         String event = "{\"specversion\":\"1.0\",\"id\":\"1\",\"source\":\"/shop\",\"type\":\"paid\"}";
         try (var context = start(plainApplication())) {
-            send("released", "content");
             for (int copy = 0; copy < 2; copy++) {
                 publish("x", "message-id", "1");
                 publish("x", "Idempotency-Key", "2");
@@ -420,8 +427,8 @@ abstract class BrokerCases {
                 publish(event);
             }
             send("last");
-            awaitDone("released", "content", "x", "x", "x", "x", "x", "x", event, "last");
-            awaitAnswers(context, "replayed", 9);
+            awaitDone("x", "x", "x", "x", "x", "x", event, "last");
+            awaitAnswers(context, "replayed", 7);
         }
     }
 
@@ -454,7 +461,7 @@ abstract class BrokerCases {
     @Test
     @Tag("long")
     void aMessageWhoseFifthAttemptHadNoEndIsParked() throws Exception {
-        try (var context = start(application(), OLD_DEFAULTS)) {
+        try (var context = start(application())) {
             for (int attempt = 1; attempt < 5; attempt++) {
                 effects.nextRun.put("a", () -> {
                     throw new NotExecutedException("try again");

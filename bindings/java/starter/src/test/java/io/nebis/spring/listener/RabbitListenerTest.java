@@ -183,7 +183,7 @@ class RabbitListenerTest extends BrokerCases {
 
     @Test
     void aMessageWithAnUnknownOutcomeLetsOthersPass() {
-        try (var context = start(application(), OLD_DEFAULTS)) {
+        try (var context = start(application(), HOLD)) {
             leaveUnknown(context, "a");
             send("a", "b");
             awaitDone("b");
@@ -333,7 +333,7 @@ class RabbitListenerTest extends BrokerCases {
     void aHeldMessageIsParkedBeforeTheDeliveryLimit() throws Exception {
         sendNearDeliveryLimit("a");
         loseReplyOf("a");
-        try (var context = start(application(), OLD_DEFAULTS)) {
+        try (var context = start(application(), HOLD)) {
             if (hasDeliveryLimit()) {
                 operate("records settle --did-not-happen " + awaitParked("outcome-unknown").get(0));
                 operate("parked resend --all");
@@ -350,7 +350,7 @@ class RabbitListenerTest extends BrokerCases {
     void aMessageForAProtectedServiceIsNotDropped() throws Exception {
         sendNearDeliveryLimit("a");
         channel.queueDeclare(destination + ".dead-letter", true, false, false, null);
-        try (var context = start(with(CallsService.class).sources(Service.class), OLD_DEFAULTS)) {
+        try (var context = start(with(CallsService.class).sources(Service.class), HOLD)) {
             awaitAnswers(context, "outcome_unknown", hasDeliveryLimit() ? 1 : 3);
         }
         assertThat(take(destination + (hasDeliveryLimit() ? ".dead-letter" : "")).getBody()).asString().isEqualTo("a");
@@ -364,7 +364,7 @@ class RabbitListenerTest extends BrokerCases {
         effects.everyRun = message -> assertDoesNotThrow(() -> Thread.sleep(100));
         send(messages);
         evaluate("application:set_env([{rabbit, [{consumer_timeout, 1000}, {channel_tick_interval, 100}]}]).");
-        try (var context = start(plainApplication(), OLD_DEFAULTS)) {
+        try (var context = start(plainApplication())) {
             await().atMost(PATIENCE.multipliedBy(3)).until(() -> effects.done.size() >= messages.length);
             awaitDoneInAnyOrder(messages);
             awaitParked();

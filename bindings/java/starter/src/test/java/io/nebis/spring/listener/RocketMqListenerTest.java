@@ -258,7 +258,7 @@ class RocketMqListenerTest extends BrokerCases {
 
     @Override
     SpringApplicationBuilder plainApplication() {
-        return with(Plain.class);
+        return with(ByKeys.class);
     }
 
     @Override
@@ -282,19 +282,15 @@ class RocketMqListenerTest extends BrokerCases {
     }
 
     @Test
-    void theNewestDefaultsRefuseAGuessedKeyAndABroadcast() {
-        assertThatThrownBy(() -> startDeclared(with(Plain.class), "0.7")).hasStackTraceContaining("rocketmq-keys");
-        assertThatThrownBy(() -> startDeclared(with(Broadcast.class), "0.7")).hasStackTraceContaining("CLUSTERING");
+    void aListenerWithoutANamedKeyAndABroadcastAreRefused() {
+        assertThatThrownBy(() -> startOnDatabase(with(Plain.class))).hasStackTraceContaining("rocketmq-keys");
+        assertThatThrownBy(() -> startOnDatabase(with(Broadcast.class))).hasStackTraceContaining("CLUSTERING");
     }
 
     @Test
-    void theNameOfTheDefaultKeyKeepsItsRecordsAndAMismatchIsParked() throws Exception {
-        try (var context = startDeclared(with(Plain.class), "0.6")) {
-            send("order-7");
-            awaitAnswers(context, "fresh", 1);
-        }
-        try (var context = startDeclared(with(ByKeys.class), "0.7")) {
-            send("order-7");
+    void theKeysOfAMessageNameItsRecordAndAMismatchIsParked() throws Exception {
+        try (var context = startOnDatabase(with(ByKeys.class))) {
+            send("order-7", "order-7");
             awaitAnswers(context, "replayed", 1);
             producer.send(new Message(destination, "", "order-7", "paid".getBytes(StandardCharsets.UTF_8)));
             awaitParked("mismatch");
@@ -304,7 +300,7 @@ class RocketMqListenerTest extends BrokerCases {
 
     @Test
     void businessExceptionsDoNotPauseTheListener() {
-        try (var context = startDeclared(application(), "0.7")) {
+        try (var context = startOnDatabase(application())) {
             effects.everyRun = message -> Assert.state("good".equals(message), "no such order");
             send("a", "b", "c", "d", "e");
             await().atMost(PATIENCE).until(() -> effects.givenUp.size() == 5);
@@ -314,11 +310,11 @@ class RocketMqListenerTest extends BrokerCases {
         }
     }
 
-    private ConfigurableApplicationContext startDeclared(SpringApplicationBuilder application, String defaults) {
+    private ConfigurableApplicationContext startOnDatabase(SpringApplicationBuilder application) {
         DataSource database = new DriverManagerDataSource(
                 "jdbc:postgresql://" + Applications.server("POSTGRES") + "/postgres", "app", "app-secret");
         return start(application.initializers(starting -> ((GenericApplicationContext) starting)
-                        .registerBean(DataSource.class, () -> database)), "nebis.idempotent.defaults=" + defaults,
+                        .registerBean(DataSource.class, () -> database)),
                 "nebis.idempotent.effects=database", "nebis.idempotent.failure-expression=none",
                 "nebis.connections=native",
                 "nebis.idempotent.datasources.primary.url=" + recordsUrl());
@@ -336,7 +332,7 @@ class RocketMqListenerTest extends BrokerCases {
 
     @Test
     void anOrderlyConsumerLeavesAnUnknownOutcomeWhenItStops() throws Exception {
-        try (var context = start(with(Orderly.class), OLD_DEFAULTS)) {
+        try (var context = start(with(Orderly.class), HOLD)) {
             leaveUnknown(context, "a");
             send("a", "b");
             awaitAnswers(context, "outcome_unknown", 2);

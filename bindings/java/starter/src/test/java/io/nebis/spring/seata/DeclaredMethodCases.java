@@ -15,7 +15,6 @@ import java.io.UncheckedIOException;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.util.ConcurrentModificationException;
-import java.util.List;
 import java.util.UUID;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
@@ -144,17 +143,14 @@ abstract class DeclaredMethodCases {
             ((CallingAttempt) IdempotentContext.current()).beforeKeyedCall("the service stock with POST");
             return "sold out";
         };
-        for (Supplier<String> method
-                : List.<Supplier<String>>of(() -> shop.above(key), () -> shop.aboveWithOlderDefaults(key))) {
-            Shop.work = call;
-            assertThatThrownBy(method::get).hasMessageContaining("which a rollback does not undo");
-            Shop.work = () -> service.globally(failing(call, refusal));
-            assertThatThrownBy(method::get).isSameAs(refusal);
-            Shop.work = () -> service.globally(call);
-            assertThat(method.get()).isEqualTo("sold out");
-            Shop.work = () -> "ran again";
-            assertThat(method.get()).isEqualTo("sold out");
-        }
+        Shop.work = call;
+        assertThatThrownBy(() -> shop.above(key)).hasMessageContaining("which a rollback does not undo");
+        Shop.work = () -> service.globally(failing(call, refusal));
+        assertThatThrownBy(() -> shop.above(key)).isSameAs(refusal);
+        Shop.work = () -> service.globally(call);
+        assertThat(shop.above(key)).isEqualTo("sold out");
+        Shop.work = () -> "ran again";
+        assertThat(shop.above(key)).isEqualTo("sold out");
     }
 
     @Test

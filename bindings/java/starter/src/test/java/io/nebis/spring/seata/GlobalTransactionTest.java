@@ -213,6 +213,7 @@ class GlobalTransactionTest extends DeclaredMethodCases {
                     }
                 })
                 .properties("spring.datasource.url=" + URL, "nebis.idempotent.mode=execute",
+                        "nebis.idempotent.effects=database", "nebis.idempotent.failure-expression=none",
                         "nebis.connections=application",  // the records must stay out of the proxy's branches
                         "spring.datasource.username=app", "spring.datasource.password=app-secret",
                         "nebis.idempotent.lock.driver=none",

@@ -7,11 +7,10 @@ import java.util.function.Supplier;
 import org.apache.seata.spring.annotation.GlobalTransactional;
 import org.springframework.transaction.annotation.Transactional;
 
-/** Declared methods in each layout. They run the work that a test has set, which is no part of the request hash. */
+/** Methods in each layout. They run the work that a test has set, which is no part of the request hash. */
 class Shop {
     static volatile Supplier<String> work;
 
-    private static final String NEWEST = "defaults=0.6";
     private static final String FAILS = "#result == 'sold out'";
     private final Service service;
 
@@ -37,46 +36,37 @@ class Shop {
         this.service = service;
     }
 
-    @Idempotent(bizType = "above", keyExpression = "#key", effects = "database", failureExpression = FAILS,
-            settings = NEWEST)
+    @Idempotent(bizType = "above", keyExpression = "#key", effects = "database", failureExpression = FAILS)
     public String above(String key) {
         return work.get();
     }
 
-    @Idempotent(bizType = "aboveWithOlderDefaults", keyExpression = "#key", effects = "database",
-            failureExpression = FAILS, settings = "defaults=0.5")
-    public String aboveWithOlderDefaults(String key) {
-        return work.get();
-    }
-
     @GlobalTransactional(timeoutMills = 600_000)
-    @Idempotent(bizType = "global", keyExpression = "#key", effects = "database", failureExpression = FAILS,
-            settings = NEWEST)
+    @Idempotent(bizType = "global", keyExpression = "#key", effects = "database", failureExpression = FAILS)
     public String global(String key, int quantity) {
         return work.get();
     }
 
     @GlobalTransactional(timeoutMills = 600_000)
     @Idempotent(bizType = "withoutWitness", keyExpression = "#key", effects = "database", failureExpression = FAILS,
-            mode = "execute", settings = NEWEST)
+            mode = "execute")
     public String withoutWitness(String key) {
         return work.get();
     }
 
     @GlobalTransactional(timeoutMills = 600_000)
-    @Idempotent(bizType = "beforeEffect", keyExpression = "#key", effects = "external", marksEffectStart = true,
-            settings = NEWEST)
+    @Idempotent(bizType = "beforeEffect", keyExpression = "#key", effects = "external", marksEffectStart = true)
     public String beforeEffect(String key) {
         return work.get();
     }
 
     @Idempotent(bizType = "aboveCompletion", keyExpression = "#key", effects = "database", failureExpression = FAILS,
-            commitsIn = "Shop.Service.asBranch", settings = NEWEST)
+            commitsIn = "Shop.Service.asBranch")
     public String aboveCompletion(String key) {
         return work.get();
     }
 
-    @Idempotent(bizType = "inSteps", keyExpression = "#key", steps = "pay", settings = "defaults=0.5")
+    @Idempotent(bizType = "inSteps", keyExpression = "#key", steps = "pay")
     public String inSteps(String key) {
         return service.pay();
     }
