@@ -13,7 +13,7 @@ final class ClassLoaders {
         URL[] path = {new File(jar).toURI().toURL()};
         return (AutoCloseable) new URLClassLoader(path).loadClass("io.nebis.jni.NativeEngine")
                 .getMethod("open", String.class, String.class, List.class, int.class)
-                .invoke(null, null, null, List.of("defaults=0.7", "datasources.primary.driver=memory"), 0);
+                .invoke(null, null, null, List.of("datasources.primary.driver=memory"), 0);
     }
 
     private static void undeploy(AutoCloseable engine) throws Exception {

@@ -102,10 +102,11 @@ nebis_script_test(spring.bridge_redis_groups COMMAND bridge_conformance_test LAB
                 "NEBIS_BRIDGE_SERVERS=lettuce:redis-sentinel lettuce:redis-cluster jedis:redis jedis:redis-sentinel jedis:redis-cluster")
 set_tests_properties(spring.bridge_redis_groups PROPERTIES FIXTURES_REQUIRED java)
 
+# Tier 2 has the scene with duplicates, kills of instances and servers, and both kinds of connection.
 foreach(scene IN ITEMS orders hosts checkout slow slow-gateway chain rpc seata)
-    set(tier 2)
-    if(scene MATCHES "chain|rpc|seata")  # in tier 2, JUnit tests cover Spring Cloud, gRPC, Dubbo and Seata
-        set(tier 3)
+    set(tier 3)
+    if(scene STREQUAL "orders")
+        set(tier 2)
     endif()
     nebis_script_test(spring.${scene}
         COMMAND "${Nebis_SOURCE_DIR}/examples/spring/scenes/run" ${scene} --short --library $<TARGET_FILE:nebis_jni>
@@ -133,6 +134,11 @@ foreach(release IN ITEMS 0.4.0 0.5.0 0.6.0 0.7.0 0.8.0)
         NEEDS nebis_jni LABELS integration TIMEOUT 300)
     set_tests_properties(compat.${release}.spring PROPERTIES FIXTURES_REQUIRED java)
 endforeach()
+nebis_script_test(compat.lower_defaults
+    COMMAND "${Nebis_SOURCE_DIR}/tests/compat/lower-defaults/run" $<TARGET_FILE:nebis_jni>
+            "${Nebis_SOURCE_DIR}/bindings/java/starter/target/classes"
+    LABELS integration TIMEOUT 900)
+set_tests_properties(compat.lower_defaults PROPERTIES FIXTURES_REQUIRED java)
 
 nebis_script_test(spring.installed
     COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run --strict postgres redis --

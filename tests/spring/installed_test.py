@@ -177,12 +177,10 @@ class Installed(unittest.TestCase):
     def test_shardingsphere_gets_no_record(self):
         psql = ["psql", "-XAt", f"postgres://app:app-secret@{os.environ['NEBIS_TEST_POSTGRES']}/postgres", "-c"]
         subprocess.run([*psql, "CREATE TABLE orders_0 (item TEXT); CREATE TABLE orders_1 (item TEXT)"], check=True)
-        undeclared = ["-Dnebis.idempotent.operations.createOrder.effects=undeclared", "-Dnebis.idempotent.defaults=0.3"]
-        for options in [], undeclared:
-            with self.subTest(options), self.running(SHARDED, "sharding", *options) as (_, url):
-                status, _, order = ask(f"{url}/orders", "book")
-                self.assertEqual((status, ask(f"{url}/orders", "book")[2]), (200, order))
-                self.assertIn("'createOrder' commits its record after", (self.folder / "log").read_text())
+        with self.running(SHARDED, "sharding") as (_, url):
+            status, _, order = ask(f"{url}/orders", "book")
+            self.assertEqual((status, ask(f"{url}/orders", "book")[2]), (200, order))
+            self.assertIn("'createOrder' commits its record after", (self.folder / "log").read_text())
         self.assertEqual(subprocess.check_output([*psql, "SELECT item FROM orders_0"], text=True), "book\n")
 
     def paste(self, name):

@@ -171,7 +171,6 @@ def shared_table(shop: Shop) -> str:
     with contextlib.ExitStack() as stack:
         port, admin = reserve_port(stack), reserve_port(stack)
         configuration.write_text(json.dumps({"nebis": {"idempotent": {
-            "defaults": "0.7",
             "datasources": {"primary": {"url": shop.url, "username": "app", "password": "app-secret"}},
             "lock": {"url": f"redis://nebis-lock:lock-secret@{shop.servers.addresses['redis']}"},
             "gateway": {"listen": f"{HOST}:{port}", "admin": f"{HOST}:{admin}",

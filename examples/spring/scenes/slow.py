@@ -65,7 +65,7 @@ def start_ledger(stack: contextlib.ExitStack, options: Options, primary: Primary
         "spring.datasource.url": f"jdbc:{url}", "spring.datasource.username": "app",
         "spring.datasource.password": "app-secret", "spring.datasource.hikari.maximum-pool-size": pool_size,
     } | ({"nebis.idempotent.enabled": "false"} if name == "plain" else {
-        "nebis.idempotent.defaults": "0.7", "nebis.idempotent.datasources.primary.create-schema": "true",
+        "nebis.idempotent.datasources.primary.create-schema": "true",
         "nebis.idempotent.failure-expression": "none", "nebis.connections": name})
     command = [*JAVA, f"-Dnebis.library.path={options.library}", "-cp", class_path(ROOT / "examples/spring"),
                "io.nebis.example.ledger.LedgerApplication", *(f"--{key}={value}" for key, value in properties.items())]
@@ -77,7 +77,6 @@ def start_gateway(stack: contextlib.ExitStack, options: Options, primary: Primar
     port, configuration = reserve_port(stack), options.logs / "slow-gateway.yaml"
     configuration.write_text(f"""nebis:
   idempotent:
-    defaults: "0.7"
     datasources:
       primary: {{url: "{primary.create_database('records')}", username: app, password: app-secret, create-schema: true}}
     gateway:

@@ -18,7 +18,6 @@ logging:
 
 nebis:
   idempotent:
-    defaults: "0.7"
     effects: database
     failure-expression: none
     datasources:

@@ -19,7 +19,6 @@ spring:
 # The records are stored in spring.datasource, and the locks in spring.data.redis.
 nebis:
   idempotent:
-    defaults: "0.7"
     # The annotations are those of the original design, so their effects are declared here.
     effects: database
     failure-expression: none

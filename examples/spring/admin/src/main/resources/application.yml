@@ -17,6 +17,5 @@ spring:
 sa-token:
   is-print: false
 
-nebis.idempotent.defaults: "0.7"
 nebis.idempotent.datasources.primary.create-schema: true
 nebis.idempotent.failure-expression: "#result.code != 200"

@@ -12,7 +12,6 @@ nebis:
   clients:
     services: orders, payments
   idempotent:
-    defaults: "0.7"
     failure-expression: none    # these services throw their failures
     service: ${spring.application.name}
     datasources:

@@ -4,6 +4,5 @@ spring:
 
 nebis:
   idempotent:
-    defaults: "0.7"
     failure-expression: none
     datasources.primary.create-schema: true

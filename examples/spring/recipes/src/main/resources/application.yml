@@ -16,7 +16,6 @@ provider:
 # [nebis]
 nebis:
   idempotent:
-    defaults: "0.7"
     failure-expression: "#result instanceof T(io.nebis.example.shop.common.R) and #result.code != 200"
     datasources.primary.create-schema: true
 # [/nebis]

@@ -29,7 +29,6 @@ seata:
 
 nebis:
   idempotent:
-    defaults: "0.7"
     failure-expression: none
     datasources:
       primary:

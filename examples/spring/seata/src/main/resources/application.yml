@@ -22,7 +22,6 @@ seata:
 # The records are stored in spring.datasource, outside the global transaction.
 nebis:
   idempotent:
-    defaults: "0.7"
     failure-expression: none
     datasources:
       primary:

@@ -9,7 +9,6 @@ spring:
 
 nebis:
   idempotent:
-    defaults: "0.7"
     http.unbound-names: [X-Pause, X-Pause-Id]   # anonymous callers are told apart by their headers, and these change
     datasources:
       primary:

@@ -6,7 +6,6 @@ management:
   endpoint.health.show-details: always
 spring.sql.init.mode: always
 nebis.idempotent:
-  defaults: "0.7"
   failure-expression: none
   datasources.primary.create-schema: true
 ---

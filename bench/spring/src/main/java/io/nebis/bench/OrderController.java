@@ -40,10 +40,10 @@ public class OrderController {
         return orders.unprotected(order);
     }
 
-    /** These defaults keep the lock in Redis. */
+    /** This setting keeps the lock in Redis. */
     @PostMapping("/layered-locked")
     @Idempotent(bizType = "layeredLocked", keyFromHeader = "Idempotency-Key", effects = "database",
-            settings = "defaults=0.6")
+            settings = "lock.skip-atomic=false")
     public Receipt layeredLocked(@RequestBody Order order) {
         return orders.unprotected(order);
     }

@@ -22,6 +22,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.aspectj.lang.ProceedingJoinPoint;
+import org.aspectj.lang.annotation.AfterReturning;
 import org.aspectj.lang.annotation.Around;
 import org.aspectj.lang.annotation.Aspect;
 import org.junit.jupiter.api.AfterAll;
@@ -61,9 +62,18 @@ class AdviceTest {
             if (!allowed) {
                 return R.fail("needs " + needs.value());
             }
-            Object value = call.proceed();
-            NOTICES.incrementAndGet();
-            return value;
+            return call.proceed();
+        }
+    }
+
+    @Aspect
+    @Order(2000)
+    static class Notifier {
+        @AfterReturning(pointcut = "@annotation(io.nebis.applications.AdviceTest.Needs)", returning = "result")
+        void send(R<?> result) {
+            if (result.code() == 200) {
+                NOTICES.incrementAndGet();
+            }
         }
     }
 
@@ -97,11 +107,17 @@ class AdviceTest {
             return run();
         }
 
+        @CircuitBreaker(name = "stock", fallbackMethod = "fallback")
+        @Idempotent(effects = "database")
+        public int reserve(String key) {
+            return run();
+        }
+
         public int fallback(String key, Exception failure) {
             return -1;
         }
 
-        @Idempotent(duplicateHandler = "return")
+        @Idempotent(effects = "database", duplicateHandler = "return")
         public void settle(String key) {
             run();
         }
@@ -131,8 +147,8 @@ class AdviceTest {
 
     @BeforeAll
     static void start() {
-        app = App.start(List.of(Work.class, Gatekeeper.class, Postponing.class, Guarded.class), App.MEMORY,
-                App.GUESSING_DEFAULTS, "nebis.idempotent.on-finished=replay");
+        app = App.start(List.of(Work.class, Gatekeeper.class, Notifier.class, Postponing.class, Guarded.class),
+                App.MEMORY, App.EXTERNAL, App.NO_FAILURES, "nebis.idempotent.on-finished=replay");
         work = app.bean(Work.class);
     }
 
@@ -151,7 +167,7 @@ class AdviceTest {
     }
 
     @Test
-    void anAspectChecksAReplayButDoesNotActOnItAgain() {
+    void anAspectChecksAReplayAndOneWithAnOrderDoesNotActAgain() {
         allowed = false;
         assertThat(app.post("/grant", key).body()).contains("needs admin");
         allowed = true;
@@ -164,14 +180,14 @@ class AdviceTest {
 
     @Test
     void aFallbackIsNotAResult() {
-        var breaker = app.bean(CircuitBreakerRegistry.class).circuitBreaker("bank");
+        var breaker = app.bean(CircuitBreakerRegistry.class).circuitBreaker("stock");
         breaker.transitionToForcedOpenState();
-        assertThat(work.charge(key)).isEqualTo(-1);
+        assertThat(work.reserve(key)).isEqualTo(-1);
         breaker.transitionToClosedState();
         during = () -> Integer.parseInt("fails");
-        assertThat(work.charge(key)).isEqualTo(-1);
+        assertThat(work.reserve(key)).isEqualTo(-1);
         during = () -> { };
-        assertThat(List.of(work.charge(key), work.charge(key))).containsExactly(1, 1);
+        assertThat(List.of(work.reserve(key), work.reserve(key))).containsExactly(1, 1);
     }
 
     @Test

@@ -22,10 +22,8 @@ import org.springframework.context.ConfigurableApplicationContext;
 /** A running web application, and a client for it. */
 record App(ConfigurableApplicationContext context) implements AutoCloseable {
     static final Duration PATIENCE = Duration.ofSeconds(60);
-    static final String NEW_DEFAULTS = "nebis.idempotent.defaults=0.4";
-    /** The newest defaults that accept a method without effects, a mode or a window. */
-    static final String GUESSING_DEFAULTS = "nebis.idempotent.defaults=0.3";
     static final String EXTERNAL = "nebis.idempotent.effects=external";
+    static final String NO_FAILURES = "nebis.idempotent.failure-expression=none";
     static final String MEMORY = "nebis.idempotent.datasources.primary.driver=memory";
     static final String MARIADB = "jdbc:mariadb://" + System.getenv("NEBIS_TEST_MARIADB") + "/app";
     static final String MYSQL = "jdbc:mysql://" + System.getenv("NEBIS_TEST_MYSQL") + "/app";

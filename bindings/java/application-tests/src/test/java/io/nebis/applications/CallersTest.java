@@ -36,7 +36,7 @@ import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.context.request.RequestContextHolder;
 import org.springframework.web.context.request.ServletRequestAttributes;
 
-/** A response reaches only its caller. These rules also hold under the old defaults. */
+/** A response reaches only its caller. */
 class CallersTest {
     private static final ThreadLocal<String> TENANT = new ThreadLocal<>();
     private static volatile ServletRequestAttributes lastLogin;
@@ -126,7 +126,8 @@ class CallersTest {
 
     @BeforeAll
     static void start() {
-        app = App.start(List.of(Logins.class, Coupons.class), App.MEMORY, "sa-token.is-share=false");
+        app = App.start(List.of(Logins.class, Coupons.class), App.MEMORY, App.EXTERNAL,
+                "nebis.idempotent.on-finished=replay", "sa-token.is-share=false");
     }
 
     @AfterAll
@@ -165,7 +166,14 @@ class CallersTest {
         assertProblem("other-credential", other);
         assertThat(other.body()).contains("IdempotentCallerResolver");
         assertProblem("other-credential", app.post("/claim", body));
-        assertReplays(first, app.post("/claim", body, header, prefix + "1", "X-XSRF-Token", App.unique()));
+        assertReplays(first, app.post("/claim", body, header, prefix + "1", "X-Request-Id", App.unique()));
+    }
+
+    @Test
+    void aTokenAgainstForgeryIsNoCredential() {
+        Supplier<HttpResponse<String>> claim =
+                () -> app.post("/claim", body, "Idempotency-Key", body, "X-XSRF-Token", App.unique());
+        assertReplays(claim.get(), claim.get());
     }
 
     @Test
@@ -178,9 +186,9 @@ class CallersTest {
     }
 
     @Test
-    void aBusinessKeyThatAllUsersSharedStillRunsOnce() {
+    void eachUserHasItsOwnBusinessKeys() {
         var first = app.post("/refund", body, saToken("1"));
-        assertProblem("other-credential", app.post("/refund", body, saToken("2")));
+        assertRuns(first, app.post("/refund", body, saToken("2")));
         assertReplays(first, app.post("/refund", body, saToken("1")));
     }
 

@@ -33,13 +33,6 @@ class CaughtErrorsTest {
         }
 
         @Transactional
-        @Idempotent(bizType = "caughtEarlier", effects = "database", keyExpression = "#order",
-                settings = "defaults=0.4")
-        public void withEarlierDefaults(String order) {
-            work.run();
-        }
-
-        @Transactional
         @Idempotent(bizType = "caughtExecute", effects = "database", keyExpression = "#order", mode = "execute")
         public void execute(String order) {
             work.run();
@@ -70,8 +63,7 @@ class CaughtErrorsTest {
 
         @BeforeAll
         void start() {
-            app = App.start(List.of(Services.class), "nebis.idempotent.defaults=0.5", "nebis.idempotent.scope=public",
-                    "spring.datasource.url=" + url());
+            app = App.start(List.of(Services.class), "nebis.idempotent.scope=public", "spring.datasource.url=" + url());
             services = app.bean(Services.class);
             jdbc = app.bean(JdbcTemplate.class);
             jdbc.execute("CREATE TABLE IF NOT EXISTS caught_rows (entry VARCHAR(64) PRIMARY KEY)");
@@ -89,8 +81,7 @@ class CaughtErrorsTest {
 
         @Test
         void aPaymentThatTheCallersErrorDiscardsRunsAgain() {
-            for (var method : List.<Consumer<String>>of(services::atomic, services::withEarlierDefaults,
-                    services::execute)) {
+            for (var method : List.<Consumer<String>>of(services::atomic, services::execute)) {
                 chooseKey();
                 work = () -> insert(key);
                 assertThatThrownBy(() -> services.inNewTransaction(() -> {

@@ -17,8 +17,6 @@ import org.springframework.transaction.annotation.Transactional;
 
 /** The start checks the name in {@code commitsIn}. */
 class CommitsInChecksTest {
-    private static final String DEFAULTS = "nebis.idempotent.defaults=0.7";
-
     interface OrderService {
         void place();
 
@@ -64,8 +62,7 @@ class CommitsInChecksTest {
     @CsvSource({"OrderService.place, true", "OrderServiceImpl#place(), false",
         "io.nebis.applications.CommitsInChecksTest.OrderService.place, false"})
     void aClassOrItsInterfaceNamesTheMethod(String name, boolean proxiesClasses) {
-        try (App app = start(Controller.class, DEFAULTS, "named=" + name,
-                "spring.aop.proxy-target-class=" + proxiesClasses)) {
+        try (App app = start(Controller.class, "named=" + name, "spring.aop.proxy-target-class=" + proxiesClasses)) {
             app.bean(JdbcTemplate.class).execute("CREATE TABLE IF NOT EXISTS commits_in_orders (id int)");
             assertThatThrownBy(() -> app.bean(Controller.class).submit(App.unique())).isInstanceOfSatisfying(
                     IdempotentException.class, answer -> assertThat(answer.getProblem()).isEqualTo("done-not-stored"));
@@ -76,14 +73,12 @@ class CommitsInChecksTest {
     @CsvSource({"place, write a class and its method", "Service.place, no bean has the class or interface 'Service'",
         "OrderService.plaec, has no method 'plaec'", "OrderService.check, begins no JDBC transaction that can write"})
     void aWrongNameStopsTheStart(String name, String problem) {
-        assertThatThrownBy(() -> start(Controller.class, DEFAULTS, "named=" + name))
+        assertThatThrownBy(() -> start(Controller.class, "named=" + name))
                 .hasMessageContainingAll("Controller.submit()", problem);
     }
 
     @Test
     void itNeedsAMethodThatMarksItsWrites() {
-        assertThatThrownBy(() -> start(Transacted.class, DEFAULTS)).hasMessageContaining("commitsIn is only for");
-        assertThatThrownBy(() -> start(Controller.class, "nebis.idempotent.defaults=0.5", "named=OrderService.place"))
-                .hasMessageContaining("defaults 0.6 or later");
+        assertThatThrownBy(() -> start(Transacted.class)).hasMessageContaining("commitsIn is only for");
     }
 }

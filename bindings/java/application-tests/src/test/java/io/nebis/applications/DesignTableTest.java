@@ -85,7 +85,7 @@ class DesignTableTest {
     }
 
     private App start(List<Class<?>> beans, String setting) {
-        return App.start(beans, "spring.datasource.url=" + App.MYSQL, "nebis.idempotent.defaults=0.7",
+        return App.start(beans, "spring.datasource.url=" + App.MYSQL,
                 "nebis.idempotent.effects=database", "nebis.idempotent.failure-expression=none", "old-table=" + table,
                 setting);
     }

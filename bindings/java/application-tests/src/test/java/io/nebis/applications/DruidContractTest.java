@@ -6,7 +6,7 @@ import java.util.List;
 class DruidContractTest extends ContractCases {
     @Override
     List<String> properties() {
-        return List.of(App.NEW_DEFAULTS, "spring.datasource.type=com.alibaba.druid.pool.DruidDataSource",
+        return List.of("spring.datasource.type=com.alibaba.druid.pool.DruidDataSource",
                 "spring.datasource.url=" + App.MARIADB);
     }
 }

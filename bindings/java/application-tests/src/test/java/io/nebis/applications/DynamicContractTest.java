@@ -7,7 +7,7 @@ class DynamicContractTest extends ContractCases {
     @Override
     List<String> properties() {
         String master = "spring.datasource.dynamic.datasource.master.";
-        return List.of(App.NEW_DEFAULTS, "spring.datasource.dynamic.enabled=true", master + "url=" + App.MARIADB,
+        return List.of("spring.datasource.dynamic.enabled=true", master + "url=" + App.MARIADB,
                 master + "username=app", master + "password=app-secret", "spring.datasource.url=");
     }
 }

@@ -11,8 +11,6 @@ import io.nebis.example.admin.GlobalExceptionHandler;
 import io.nebis.example.admin.R;
 import io.nebis.example.admin.ServiceException;
 import io.nebis.spring.Idempotent;
-import java.net.ConnectException;
-import java.net.SocketTimeoutException;
 import java.net.http.HttpResponse;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -32,9 +30,8 @@ import org.springframework.transaction.annotation.Transactional;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.RestController;
-import org.springframework.web.client.ResourceAccessException;
 
-/** Which failures of undeclared methods release their key, on each kind of data source. */
+/** Which failures release their key, on each kind of data source. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class FailureCases {
     private static volatile Supplier<R<String>> work;
@@ -62,12 +59,6 @@ abstract class FailureCases {
         @PostMapping("/careful")
         @Idempotent(keyExpression = "#order", mode = "execute")
         public R<String> careful(@RequestBody String order) {
-            return work.get();
-        }
-
-        @PostMapping("/old")
-        @Idempotent(keyExpression = "#order", settings = "defaults=0.2")
-        public R<String> old(@RequestBody String order) {
             return work.get();
         }
     }
@@ -98,8 +89,10 @@ abstract class FailureCases {
 
     @BeforeAll
     void start() {
+        Stream<String> declarations = Stream.of("nebis.idempotent.effects=database",
+                "nebis.idempotent.failure-expression=#result.code != 200");
         app = App.start(List.of(Orders.class, Services.class, GlobalExceptionHandler.class),
-                Stream.concat(Stream.of(App.GUESSING_DEFAULTS), properties().stream()).toArray(String[]::new));
+                Stream.concat(declarations, properties().stream()).toArray(String[]::new));
         services = app.bean(Services.class);
         jdbc = app.bean(JdbcTemplate.class);
         jdbc.execute("CREATE TABLE IF NOT EXISTS ledger (entry VARCHAR(64) NOT NULL)");
@@ -155,38 +148,20 @@ abstract class FailureCases {
 
     @ParameterizedTest
     @ValueSource(strings = {"/plain", "/transactional"})
-    void anotherFailureAfterACommitIsUnknown(String path) {
-        fail(path, () -> {
+    void anExceptionAfterACommitIsReplayed(String path) {
+        assertReplays(fail(path, () -> {
             services.inNewTransaction(this::write);
             throw new IllegalStateException("a bug");
-        });
-        assertProblem("outcome-unknown", retry(path));
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"/plain", "/transactional"})
-    void aRemoteTimeoutIsUnknown(String path) {
-        fail(path, () -> {
-            throw new ResourceAccessException("I/O error", new SocketTimeoutException());
-        });
-        assertProblem("outcome-unknown", retry(path));
+        }), retry(path));
+        assertThat(rows()).isOne();
     }
 
     @Test
-    void aRefusedConnectionRunsAgain() {
-        fail("/plain", () -> {
-            throw new ResourceAccessException("I/O error", new ConnectException());
-        });
-        assertRetryRuns("/plain");
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"/careful", "/old"})
-    void executeModeAndTheOldDefaultsReleaseNothing(String path) {
-        assertReplays(fail(path, () -> { }), retry(path));
+    void aMethodWithItsOwnExecuteModeReleasesNothing() {
+        assertReplays(fail("/careful", () -> { }), retry("/careful"));
         newKey();
-        fail(path, () -> services.inTransaction(this::writeAndRefuse));
-        retry(path);
+        fail("/careful", () -> services.inTransaction(this::writeAndRefuse));
+        assertProblem("outcome-unknown", retry("/careful"));
         assertThat(rows()).isZero();
     }
 

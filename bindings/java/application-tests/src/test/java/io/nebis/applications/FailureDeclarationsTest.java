@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.nebis.example.admin.R;
-import io.nebis.jni.NativeEngine;
 import io.nebis.spring.Idempotent;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -17,7 +16,6 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 @ExtendWith(OutputCaptureExtension.class)
 class FailureDeclarationsTest {
     private static final String GENERAL = "nebis.idempotent.failure-expression=#result.code != 200";
-    private static final String ENFORCED = "nebis.idempotent.defaults=0.5";
 
     static class Shop {
         @Idempotent(bizType = "order", effects = "database", window = "1h")
@@ -40,24 +38,22 @@ class FailureDeclarationsTest {
     }
 
     @Test
-    void earlierDefaultsWarnOnce(CapturedOutput log) {
-        try (App app = start(App.NEW_DEFAULTS)) {
-            assertThat(app.bean(NativeEngine.class).metrics().lines())
-                    .filteredOn(line -> line.endsWith("rule=\"requires_failure_expression\"} 1")).hasSize(3);
-        }
-        assertThat(log.getOut()).containsOnlyOnce("nebis.idempotent.failure-expression=none");
+    void oneErrorNamesEachDatabaseMethodThatReturnsAValue() {
+        assertThatThrownBy(FailureDeclarationsTest::start)
+                .hasMessageContainingAll("Shop.order()", "Shop.view()", "nebis.idempotent.failure-expression=none")
+                .hasMessageNotContainingAny("note()", "charge()");
     }
 
     @Test
     void aMethodThatTheGeneralExpressionDoesNotFitStopsTheStart() {
-        assertThatThrownBy(() -> start(ENFORCED, GENERAL))
+        assertThatThrownBy(() -> start(GENERAL))
                 .hasMessageContaining("failures: " + Shop.class.getName() + ".view().")
                 .hasMessageContaining("failureExpression = \"none\"").hasMessageContaining("no public 'code'");
     }
 
     @Test
     void theGeneralExpressionServesOnlyDatabaseMethods() {
-        try (App app = start(ENFORCED, GENERAL, "nebis.idempotent.operations.view.failure-expression=none")) {
+        try (App app = start(GENERAL, "nebis.idempotent.operations.view.failure-expression=none")) {
             Shop shop = app.bean(Shop.class);
             String id = App.unique();
             assertThat(shop.order(id, false)).usingRecursiveComparison().isNotEqualTo(shop.order(id, false));
@@ -77,7 +73,7 @@ class FailureDeclarationsTest {
 
     @Test
     void aGeneralNoneWarnsOfAnEnvelope(CapturedOutput log) {
-        start(ENFORCED, "nebis.idempotent.failure-expression=none").close();
+        start(App.NO_FAILURES).close();
         assertThat(log.getOut().lines()).filteredOn(line -> line.contains("seem to return failures")).singleElement()
                 .asString().contains("#result.", "Shop.order()").doesNotContain("view()", "charge()");
     }

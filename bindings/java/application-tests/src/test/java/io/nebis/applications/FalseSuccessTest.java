@@ -84,12 +84,6 @@ class FalseSuccessTest {
         }
 
         @Transactional
-        @Idempotent(bizType = "olderWindow", window = "1h", settings = "defaults=0.6")
-        public int older(String line) {
-            return add(line);
-        }
-
-        @Transactional
         @Idempotent(bizType = "repeated", keyFromHeader = KEY)
         public int repeated(String line) {
             return add(line);
@@ -225,9 +219,8 @@ class FalseSuccessTest {
 
     @BeforeAll
     static void start() {
-        app = App.start(List.of(Lines.class, RetryAdvice.class, Orders.class), "nebis.idempotent.defaults=0.7",
-                "nebis.idempotent.effects=database", "nebis.idempotent.failure-expression=none",
-                "server.error.include-message=always");
+        app = App.start(List.of(Lines.class, RetryAdvice.class, Orders.class), "nebis.idempotent.effects=database",
+                App.NO_FAILURES, "server.error.include-message=always");
         app.bean(JdbcTemplate.class).execute("CREATE TABLE false_success_lines (line text)");
     }
 
@@ -271,11 +264,9 @@ class FalseSuccessTest {
     }
 
     @Test
-    void businessKeysAndOlderDefaultsReplay(CapturedOutput log) {
+    void aSecondCallWithABusinessKeyIsReplayed() {
         assertThat(book("byNumber", line, line).body()).isEqualTo("2");
-        assertThat(book("older", line, line).body()).isEqualTo("2");
-        assertThat(rows()).isEqualTo(2);
-        await().atMost(App.PATIENCE).untilAsserted(() -> assertThat(log).contains("refuses_second_calls"));
+        assertThat(rows()).isOne();
     }
 
     @ParameterizedTest
@@ -301,16 +292,6 @@ class FalseSuccessTest {
         assertProblem("duplicate", app.post("/form", line));
         assertProblem("duplicate", book("byWindowAndKey", line));
         assertReplays(keyed, app.post("/form", line, KEY, line));
-    }
-
-    @Test
-    void withOlderDefaultsAWindowReplaysToItsEnd(CapturedOutput log) {
-        await().atMost(App.PATIENCE).untilAsserted(() -> {
-            assertThat(book("older", line).body()).isEqualTo("1");
-            assertThat(log).contains("refuses_late_window_repeats");
-        });
-        assertThat(book("older", line).body()).isEqualTo("1");
-        assertThat(rows()).isOne();
     }
 
     @ParameterizedTest

@@ -3,7 +3,7 @@ package io.nebis.applications;
 
 import java.util.List;
 
-/** On PostgreSQL, and without {@code defaults}, on which the contract does not depend. */
+/** On PostgreSQL. */
 class HikariContractTest extends ContractCases {
     @Override
     List<String> properties() {

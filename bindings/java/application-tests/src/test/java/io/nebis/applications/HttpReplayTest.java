@@ -35,14 +35,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.MethodParameter;
-import org.springframework.core.io.ClassPathResource;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.MediaType;
 import org.springframework.http.converter.HttpMessageConverter;
 import org.springframework.http.server.ServerHttpRequest;
 import org.springframework.http.server.ServerHttpResponse;
-import org.springframework.jdbc.core.JdbcTemplate;
-import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;
 import org.springframework.stereotype.Controller;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.ui.Model;
@@ -142,10 +139,11 @@ class HttpReplayTest {
             return CompletableFuture.supplyAsync(() -> price);
         }
 
-        /** The advice replaces this value, so a declared method would have it rendered again. */
+        /** The advice replaces this value, so a replay renders it again. */
         @PostMapping("/user")
-        @Idempotent(effects = "undeclared", settings = "defaults=0.3")
+        @Idempotent
         public Map<String, Object> user() {
+            RUNS.incrementAndGet();
             return Map.of("data", new User());
         }
 
@@ -247,8 +245,8 @@ class HttpReplayTest {
     @BeforeAll
     static void start() {
         // These operations replay at any time, however slow the machine is.
-        app = App.start(List.of(Api.class, Pages.class, Wrapping.class), App.NEW_DEFAULTS, App.EXTERNAL,
-                "nebis.idempotent.on-finished=replay", "nebis.idempotent.operations.noisyKey.local-cache-millis=0");
+        app = App.start(List.of(Api.class, Pages.class, Wrapping.class), App.EXTERNAL,
+                "nebis.idempotent.on-finished=replay");
     }
 
     @AfterAll
@@ -277,9 +275,10 @@ class HttpReplayTest {
 
     @Test
     void aFieldThatAnotherSerializerHidesStaysHidden() {
-        var first = app.post("/user", "");
-        assertThat(first.body()).contains("user").doesNotContain("secret");
-        assertReplays(first, app.post("/user", ""));
+        for (int sent = 0; sent < 2; sent++) {
+            assertThat(app.post("/user", "").body()).contains("name", "user").doesNotContain("secret");
+        }
+        assertThat(RUNS).hasValue(1);
     }
 
     @Test
@@ -325,18 +324,16 @@ class HttpReplayTest {
 
     @Test
     void aKeyWithNoiseFromRelease05AnswersOrIsReserved() {
-        JdbcTemplate jdbc = app.bean(JdbcTemplate.class);
-        new ResourceDatabasePopulator(new ClassPathResource("record-with-noise.sql")).execute(jdbc.getDataSource());
-        String payment = "{'id':'old','timestamp':1}";
-        assertThat(app.post("/noisy/whole", payment).body()).isEqualTo("paid 1");
-        assertProblem("mismatch", app.post("/noisy/whole?more", payment));
-        assertThat(RUNS).hasValue(0);
+        OldRecords records = new OldRecords("record-with-noise.sql");
+        try (App upgraded = records.start(List.of(Api.class))) {
+            String payment = "{'id':'old','timestamp':1}";
+            assertThat(upgraded.post("/noisy/whole", payment).body()).isEqualTo("paid 1");
+            assertProblem("mismatch", upgraded.post("/noisy/whole?more", payment));
+            assertThat(RUNS).hasValue(0);
 
-        Object oldKey = jdbc.queryForObject("DELETE FROM idempotent_record WHERE instance = 'old' RETURNING trace_id",
-                byte[].class);
-        assertReplays(app.post("/noisy/whole", payment), app.post("/noisy/whole", payment));
-        assertThat(jdbc.queryForObject("SELECT get_byte(request_hash, 0) FROM idempotent_record WHERE trace_id = ?",
-                Integer.class, oldKey)).as("a hash scheme that an older instance answers with 503").isEqualTo(255);
+            records.assertReservesOldKey(() ->
+                    assertReplays(upgraded.post("/noisy/whole", payment), upgraded.post("/noisy/whole", payment)));
+        }
     }
 
     @Test
@@ -391,24 +388,12 @@ class HttpReplayTest {
 
     @Test
     void aLateRepeatOfTheSameContentIsADuplicate() {
-        try (App bare = App.start(List.of(Api.class), App.NEW_DEFAULTS, App.EXTERNAL, App.MEMORY)) {
+        try (App bare = App.start(List.of(Api.class), App.EXTERNAL, App.MEMORY)) {
             var keyed = bare.post("/disable?user=7", "", "Idempotency-Key", "k");
             assertProblem("duplicate", await().atMost(App.PATIENCE)
                     .until(() -> bare.post("/disable?user=7", ""), response -> response.statusCode() != 200));
             assertReplays(keyed, bare.post("/disable?user=7", "", "Idempotency-Key", "k"));
             assertThat(RUNS).hasValue(2);
-        }
-    }
-
-    @Test
-    void wrongResultsAreAlsoCorrectedUnderTheOldDefaults() {
-        try (App old = App.start(List.of(Api.class, Pages.class, Wrapping.class), App.MEMORY)) {
-            assertReplays(old.post("/price", "", "Idempotency-Key", "k"),
-                    old.post("/price", "", "Idempotency-Key", "k"));
-            assertReplays(old.postForm("/visit", "view=redirect:/"), old.postForm("/visit", "view=redirect:/"));
-            old.postForm("/paid/bank", "trade=1");
-            assertThat(old.postForm("/paid/bank", "trade=2").body()).startsWith("4 ");
-            assertReplays(old.post("/disable?user=7&time=1", ""), old.post("/disable?user=7&time=2", ""));
         }
     }
 

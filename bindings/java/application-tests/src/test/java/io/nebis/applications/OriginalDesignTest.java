@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.nebis.jni.Certainty;
-import io.nebis.jni.NativeEngine;
 import io.nebis.spring.Idempotent;
 import io.nebis.spring.IdempotentExceptionClassifier;
 import io.nebis.spring.IdempotentKey;
@@ -99,12 +98,6 @@ class OriginalDesignTest {
             return work.get();
         }
 
-        @PostMapping("/older")
-        @Idempotent(bizType = "designOlder", effects = "external", settings = "defaults=0.5")
-        public Envelope older() {
-            return work.get();
-        }
-
         @PostMapping("/late")
         @Idempotent(bizType = "designLate", effects = "external", marksEffectStart = true)
         public Envelope late(@RequestBody Purchase request) {
@@ -147,7 +140,7 @@ class OriginalDesignTest {
         }
 
         @Transactional
-        @IdempotentStep("reserve")
+        @IdempotentStep(value = "reserve", failureExpression = "none")
         public Envelope reserve(String seat, boolean isFree) {
             book(seat);
             Assert.state(isFree, "the seat is taken");
@@ -184,7 +177,7 @@ class OriginalDesignTest {
     static void start(CapturedOutput output) {
         app = App.start(List.of(Orders.class, Bookings.class, FailureLog.class, RetryArithmetic.class),
                 "spring.config.name=original-design", "spring.datasource.url=" + App.MYSQL,
-                "nebis.idempotent.defaults=0.6", "nebis.idempotent.effects=database",
+                "nebis.idempotent.effects=database",
                 "nebis.idempotent.failure-expression=#result.code != 200", "nebis.idempotent.budget-millis=5s",
                 "nebis.idempotent.operations.designRestored.retryable-exceptions="
                         + DataAccessException.class.getName());
@@ -228,8 +221,7 @@ class OriginalDesignTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"/external, true, 1", "/external, false, 1", "/restored, true, 2", "/restored, false, 1",
-        "/older, true, 2", "/older, false, 2"})
+    @CsvSource({"/external, true, 1", "/external, false, 1", "/restored, true, 2", "/restored, false, 1"})
     void onlyAnOperationsOwnRuleFreesItsKeyAfterACharge(String path, boolean isListed, int charges) {
         CHARGES.set(0);
         failAfter(CHARGES::incrementAndGet,
@@ -237,23 +229,20 @@ class OriginalDesignTest {
         post(path, 1);
         post(path, 1);
         assertThat(CHARGES).hasValue(charges);
-        if ("/older".equals(path)) {
-            assertThat(app.bean(NativeEngine.class).metrics()).containsPattern("limits_general_exception_rules.* [24]");
-        }
     }
 
     @Test
     void theGeneralListDoesNotRepeatACommittedRow() {
         failAfter(() -> bookings.book(key), new CannotAcquireLockException("locked"));
-        assertThat(List.of(post("/content", 1).body(), post("/content", 1).body())).containsOnly("locked");
+        assertThat(post("/content", 1).body()).isEqualTo("locked");
+        App.assertProblem("outcome-unknown", post("/content", 1));
         assertThat(rows(key)).isOne();
     }
 
     @Test
     void theStartNamesTheMethodsThatLoseTheListAndTheLineThatRestoresIt() {
         assertThat(startLog).containsPattern("frees no key of these methods.*Orders.external\\(\\).*"
-                + "operations.designContent.retryable-exceptions=org.springframework.dao.DataAccessException")
-                .containsPattern("even after an effect.*Orders.older\\(\\).*defaults=0.6");
+                + "operations.designContent.retryable-exceptions=org.springframework.dao.DataAccessException");
     }
 
     @ParameterizedTest

@@ -34,13 +34,6 @@ class OutsideEffectsTest {
             work.run();
         }
 
-        @Transactional
-        @Idempotent(bizType = "outsideEarlier", effects = "database", keyExpression = "#order",
-                failureExpression = "none", settings = "defaults=0.4")
-        public void bookWithEarlierDefaults(String order) {
-            work.run();
-        }
-
         @Idempotent(bizType = "outsideSend", window = "1h")
         public void send(String order) {
             work.run();
@@ -67,8 +60,7 @@ class OutsideEffectsTest {
 
     @BeforeAll
     static void start() {
-        app = App.start(List.of(Services.class, Shop.class), "nebis.idempotent.defaults=0.5",
-                "nebis.idempotent.scope=public");
+        app = App.start(List.of(Services.class, Shop.class), "nebis.idempotent.scope=public");
         services = app.bean(Services.class);
         jdbc = app.bean(JdbcTemplate.class);
         jdbc.execute("CREATE TABLE IF NOT EXISTS ledger (entry VARCHAR(64) NOT NULL)");
@@ -85,14 +77,6 @@ class OutsideEffectsTest {
         rollBackAround(() -> services.book(key));
         catchThrowable(() -> services.book(key));
         assertThat(payments()).isOne();
-    }
-
-    @Test
-    void earlierDefaultsRepeatIt() {
-        work = () -> services.paySeparately(key);
-        rollBackAround(() -> services.bookWithEarlierDefaults(key));
-        services.bookWithEarlierDefaults(key);
-        assertThat(payments()).isEqualTo(2);
     }
 
     @Test
@@ -133,7 +117,7 @@ class OutsideEffectsTest {
     }
 
     @Test
-    void aFailureWithoutDeclaredEffectsKeepsItsWindow() {
+    void aMethodWithOnlyAWindowKeepsItAfterAFailure() {
         work = () -> {
             payUnseen(key);
             throw new IllegalStateException("after the effect");

@@ -25,6 +25,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import org.aspectj.lang.ProceedingJoinPoint;
 import org.aspectj.lang.annotation.Around;
 import org.aspectj.lang.annotation.Aspect;
@@ -49,10 +50,9 @@ import org.springframework.web.bind.annotation.RestControllerAdvice;
 import org.springframework.web.servlet.mvc.method.annotation.RequestBodyAdviceAdapter;
 import org.springframework.web.servlet.mvc.method.annotation.ResponseBodyAdvice;
 
-/** What a repeat of a declared method gets among other requests, aspects, validators and encryption. */
+/** What a repeat gets among other requests, aspects, validators and encryption. */
 class RepeatsTest {
     private static final String KEY = "Idempotency-Key";
-    private static final String NO_FAILURES = "nebis.idempotent.failure-expression=none";
     private static final String BROWSER = "text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8";
     private static final AtomicInteger RUNS = new AtomicInteger();
     private static final List<String> AUDIT = new CopyOnWriteArrayList<>();
@@ -195,8 +195,8 @@ class RepeatsTest {
 
     @BeforeAll
     static void start() {
-        app = start(App.NEW_DEFAULTS, App.EXTERNAL, NO_FAILURES, "server.error.include-message=always");
-        otherInstance = start(App.NEW_DEFAULTS, App.EXTERNAL, NO_FAILURES);
+        app = start(App.EXTERNAL, App.NO_FAILURES, "server.error.include-message=always");
+        otherInstance = start(App.EXTERNAL, App.NO_FAILURES);
     }
 
     @AfterAll
@@ -318,12 +318,16 @@ class RepeatsTest {
     }
 
     @Test
-    void aClickRunsOnceBesideAnInstanceWhoseVisitorsShareTheirKeys() {
-        try (App older = start(App.GUESSING_DEFAULTS, App.EXTERNAL)) {
-            assertReplays(click(older, "/carts", 1, "ann").join(), click(app, "/carts", 1, "ann").join());
-            assertThat(app.post("/carts", "{'other': '" + user + "'}").body()).isEqualTo("cart 2");
-            assertThat(older.post("/carts", "{'other': '" + user + "'}").statusCode()).isEqualTo(503);
-            assertThat(RUNS).hasValue(2);
+    void aClickFindsOrReservesTheKeyThatAllVisitorsShared() {
+        OldRecords records = new OldRecords("records-of-forms.sql");
+        try (App upgraded = records.start(List.of(Carts.class), App.NO_FAILURES)) {
+            Supplier<HttpResponse<String>> click = () -> upgraded.post("/carts", "{'name': 'old'}",
+                    "X-Forwarded-For", "192.0.2.1", "Cookie", "lang=en; SESSION=ann");
+            assertThat(click.get().body()).isEqualTo("cart 1");
+            assertThat(RUNS).hasValue(0);
+
+            records.assertReservesOldKey(() -> assertReplays(click.get(), click.get()));
+            assertThat(RUNS).hasValue(1);
         }
     }
 
@@ -372,15 +376,13 @@ class RepeatsTest {
     }
 
     @Test
-    void anEncryptedRequestFindsTheRecordOfItsUndeclaredMethod() {
-        String sent = encrypt(body);
-        try (App undeclared = start(App.GUESSING_DEFAULTS)) {
-            for (String[] key : List.of(new String[] {"X-User-Id", user}, new String[] {KEY, user})) {
-                String first = sendSecret(undeclared, sent, "one", key);
-                assertThat(sendSecret(app, sent, "one", key)).isEqualTo(first);
-            }
+    void anEncryptedRequestFindsARecordWithTheHashOfItsEncryptedBody() {
+        try (App upgraded = new OldRecords("records-of-forms.sql").start(List.of(Users.class, Cipher.class))) {
+            String sent = "1:eyJuYW1lIjogIm9sZCJ9";
+            assertThat(sendSecret(upgraded, sent, "one", "X-User-Id", "ann")).isEqualTo("[\"one:2\"]");
+            assertThat(sendSecret(upgraded, sent, "one", KEY, "k")).isEqualTo("[\"one:3\"]");
         }
-        assertThat(RUNS).hasValue(2);
+        assertThat(RUNS).hasValue(0);
     }
 
     @Test

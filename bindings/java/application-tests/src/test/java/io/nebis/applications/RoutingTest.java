@@ -26,7 +26,7 @@ import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/** A declared method behind a routing data source. The records are in PostgreSQL, its default target. */
+/** A method behind a routing data source. The records are in PostgreSQL, its default target. */
 class RoutingTest {
     private static final ThreadLocal<String> TARGET = new ThreadLocal<>();
     private static final JdbcTemplate HOME = new JdbcTemplate(source(App.POSTGRES));
@@ -95,7 +95,7 @@ class RoutingTest {
 
     @BeforeAll
     static void start() {
-        app = App.start(List.of(Router.class, Payments.class), App.NEW_DEFAULTS,
+        app = App.start(List.of(Router.class, Payments.class), App.NO_FAILURES,
                 "spring.main.web-application-type=none", "nebis.idempotent.scheduler-enabled=false");
         List.of(HOME, OTHER).forEach(jdbc ->
                 jdbc.execute("CREATE TABLE IF NOT EXISTS ledger (entry VARCHAR(64) NOT NULL)"));

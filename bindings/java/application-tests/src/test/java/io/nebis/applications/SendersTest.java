@@ -27,9 +27,7 @@ import org.springframework.web.bind.annotation.RestController;
 /** Runs the cases that every HTTP entry point passes, on Spring MVC. */
 class SendersTest {
     private static final String KEY = "Idempotency-Key";
-    private static final String V3 = "defaults=0.3";
-    private static final String V4 = "defaults=0.4";
-    private static final String[] NO_CACHE = Stream.of("order3", "order4", "known3", "known4")
+    private static final String[] NO_CACHE = Stream.of("sendersOrder", "sendersKnown")
             .map(name -> "nebis.idempotent.operations." + name + ".local-cache-millis=0").toArray(String[]::new);
 
     static class Login implements Filter {
@@ -48,63 +46,33 @@ class SendersTest {
 
     @RestController
     static class Routes {
-        @PostMapping("/v3/content")
-        @Idempotent(window = "60s", settings = V3)
-        public String content3(@RequestBody Map<String, String> body) {
+        @PostMapping("/content")
+        @Idempotent(settings = {"duplicate-handler=wait", "on-finished=replay"})
+        public String content(@RequestBody Map<String, String> body) {
             return run(body);
         }
 
-        @PostMapping("/v3/public")
-        @Idempotent(window = "60s", scope = "public", settings = V3)
-        public String shared3(@RequestBody Map<String, String> body) {
+        @PostMapping("/public")
+        @Idempotent(window = "60s", scope = "public")
+        public String shared(@RequestBody Map<String, String> body) {
             return run(body);
         }
 
-        @PostMapping("/v3/order")
-        @Idempotent(bizType = "order3", keyExpression = "#body['order']", settings = V3)
-        public String order3(@RequestBody Map<String, String> body) {
+        @PostMapping("/order")
+        @Idempotent(bizType = "sendersOrder", keyExpression = "#body['order']")
+        public String order(@RequestBody Map<String, String> body) {
             return run(body);
         }
 
-        @PostMapping("/v3/keyed")
-        @Idempotent(keyFromHeader = KEY, settings = V3)
-        public String keyed3(@RequestBody Map<String, String> body) {
+        @PostMapping("/keyed")
+        @Idempotent(keyFromHeader = KEY)
+        public String keyed(@RequestBody Map<String, String> body) {
             return run(body);
         }
 
-        @PostMapping("/v3/known")
-        @Idempotent(bizType = "known3", keyFromHeader = KEY, settings = V3)
-        public String known3(@RequestBody Map<String, String> body) {
-            return run(body);
-        }
-
-        @PostMapping("/v4/content")
-        @Idempotent(settings = {V4, "duplicate-handler=wait", "on-finished=replay"})
-        public String content4(@RequestBody Map<String, String> body) {
-            return run(body);
-        }
-
-        @PostMapping("/v4/public")
-        @Idempotent(window = "60s", scope = "public", settings = V4)
-        public String shared4(@RequestBody Map<String, String> body) {
-            return run(body);
-        }
-
-        @PostMapping("/v4/order")
-        @Idempotent(bizType = "order4", keyExpression = "#body['order']", settings = V4)
-        public String order4(@RequestBody Map<String, String> body) {
-            return run(body);
-        }
-
-        @PostMapping("/v4/keyed")
-        @Idempotent(keyFromHeader = KEY, settings = V4)
-        public String keyed4(@RequestBody Map<String, String> body) {
-            return run(body);
-        }
-
-        @PostMapping("/v4/known")
-        @Idempotent(bizType = "known4", keyFromHeader = KEY, settings = V4)
-        public String known4(@RequestBody Map<String, String> body) {
+        @PostMapping("/known")
+        @Idempotent(bizType = "sendersKnown", keyFromHeader = KEY)
+        public String known(@RequestBody Map<String, String> body) {
             return run(body);
         }
 
@@ -118,8 +86,7 @@ class SendersTest {
 
     @Test
     void passesTheCommonCases() throws IOException, InterruptedException {
-        String[] properties = Stream.concat(Stream.of(App.NEW_DEFAULTS, App.EXTERNAL), Stream.of(NO_CACHE))
-                .toArray(String[]::new);
+        String[] properties = Stream.concat(Stream.of(App.EXTERNAL), Stream.of(NO_CACHE)).toArray(String[]::new);
         try (App app = App.start(List.of(Routes.class, Login.class), properties)) {
             String port = app.context().getEnvironment().getProperty("local.server.port");
             Process cases = new ProcessBuilder("../../../tests/bindings/sender_cases.py", port)

@@ -18,7 +18,7 @@ class SharedRedisTest {
     }
 
     static class Shop {
-        @Idempotent(bizType = "create", keyExpression = "#key", scope = "public")
+        @Idempotent(bizType = "create", effects = "external", keyExpression = "#key", scope = "public")
         public String create(String key) {
             return App.unique();
         }

@@ -85,9 +85,9 @@ class SuccessTest {
 
         @PostMapping("/entity")
         @Idempotent(effects = "database", keyFromHeader = "Key")
-        public ResponseEntity<String> webhookWithEntity(@RequestBody String event) {
+        public ResponseEntity<Void> webhookWithEntity(@RequestBody String event) {
             run();
-            return ResponseEntity.ok("");
+            return ResponseEntity.ok().build();
         }
 
         @PostMapping("/status")
@@ -135,7 +135,7 @@ class SuccessTest {
             return (String) run();
         }
 
-        @Idempotent(effects = "database", keyExpression = "#order", scope = "public", settings = "defaults=0.5")
+        @Idempotent(effects = "database", keyExpression = "#order", scope = "public")
         public void note(String order) {
             run();
         }
@@ -152,7 +152,7 @@ class SuccessTest {
 
     @BeforeAll
     static void start() {
-        app = App.start(List.of(Orders.class, Services.class), App.NEW_DEFAULTS);
+        app = App.start(List.of(Orders.class, Services.class));
         services = app.bean(Services.class);
         jdbc = app.bean(JdbcTemplate.class);
         jdbc.execute("CREATE TABLE IF NOT EXISTS ledger (entry VARCHAR(64) NOT NULL)");
@@ -245,7 +245,7 @@ class SuccessTest {
     }
 
     @Test
-    void aVoidListenerIsFinalAndSoIsAnyVoidMethodUnderNewDefaults() {
+    void aVoidListenerOrServiceIsFinalWithoutAWrite() {
         for (int delivery = 0; delivery < 2; delivery++) {
             app.context().publishEvent(new Paid(key));
             services.note(key);

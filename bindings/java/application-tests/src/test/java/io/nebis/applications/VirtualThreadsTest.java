@@ -95,7 +95,7 @@ class VirtualThreadsTest {
     void waitingRequestsHoldNoCarrier(String connections, @TempDir Path folder) throws Exception {
         assertThat(System.getProperty("jdk.virtualThreadScheduler.maxPoolSize")).isEqualTo("2");
         try (Recording pins = new Recording(); App app = App.start(List.of(Orders.class, Caller.class),
-                App.NEW_DEFAULTS, "spring.threads.virtual.enabled=true", "nebis.connections=" + connections,
+                App.NO_FAILURES, "spring.threads.virtual.enabled=true", "nebis.connections=" + connections,
                 "nebis.idempotent.wait-millis=2m", "spring.datasource.hikari.maximum-pool-size=20")) {
             app.bean(JdbcTemplate.class).execute("CREATE TABLE IF NOT EXISTS ledger (entry VARCHAR(64) NOT NULL)");
             start(pins);

@@ -43,8 +43,10 @@ class FaultsTest {
     @ParameterizedTest
     @CsvSource({"hikari,mariadb,HUNG", "opaque,postgres,HUNG", "druid,mysql,DOWN", "dbcp,postgres,DOWN"})
     void anOutageRefusesRequestsUntilItEnds(String kind, String server, Relay.State outage) throws Exception {
+        // Otherwise a login during the outage blocks HikariCP's only connecting thread for good.
+        String options = server.equals("postgres") ? "?loginTimeout=5" : "";
         try (Relay relay = new Relay(Databases.address(server));
-                Shop shop = Shop.start(Databases.pool(kind, Databases.url(server, relay.address()), 4),
+                Shop shop = Shop.start(Databases.pool(kind, Databases.url(server, relay.address()) + options, 4),
                         "nebis.idempotent.budget-millis=1000")) {
             awaitService(shop);
             relay.set(outage);

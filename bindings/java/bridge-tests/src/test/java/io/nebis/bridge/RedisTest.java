@@ -97,7 +97,7 @@ class RedisTest {
                         "nebis.idempotent.service=shop", "nebis.idempotent.key-prefix=" + prefix,
                         "nebis.idempotent.limits.start-timeout-millis=60s", "nebis.idempotent.budget-millis=20s",
                         "nebis.idempotent.lock-expire-millis=60s", "nebis.idempotent.limits.local-cache-bytes=0",
-                        "nebis.idempotent.limits.drain-timeout-millis=100",
+                        "nebis.idempotent.limits.drain-timeout-millis=100", "nebis.idempotent.effects=external",
                         "spring.data.redis.client-type=" + client, "spring.data.redis.timeout=10m");
         if (address != null) {
             builder.properties("spring.data.redis.host=127.0.0.1",
@@ -191,8 +191,8 @@ class RedisTest {
 
     @Test
     void anApplicationWithOnlyMongoDbIsAskedForItsStore() {
-        assertThatThrownBy(() -> application("sockets", null).properties("nebis.idempotent.defaults=0.4",
-                "spring.data.mongodb.uri=mongodb://127.0.0.1/shop").run())
+        assertThatThrownBy(() -> application("sockets", null)
+                .properties("spring.data.mongodb.uri=mongodb://127.0.0.1/shop").run())
                 .hasStackTraceContaining("only database is MongoDB");
     }
 

@@ -54,8 +54,7 @@ record Shop(ConfigurableApplicationContext context) implements AutoCloseable {
             return run();
         }
 
-        /** It writes no row, so only an undeclared method has its record committed in the transaction. */
-        @Idempotent(bizType = "pay", keyExpression = "#p0", settings = "defaults=0.3")
+        @Idempotent(bizType = "pay", keyExpression = "#p0")
         @Transactional
         public String pay(String order) {
             return run();
@@ -84,7 +83,8 @@ record Shop(ConfigurableApplicationContext context) implements AutoCloseable {
     static Shop start(SpringApplicationBuilder application, String... properties) {
         return new Shop(application.sources(Starter.class, Orders.class).bannerMode(Banner.Mode.OFF)
                 .registerShutdownHook(false)
-                .properties("nebis.connections=application", "nebis.idempotent.defaults=0.4", "name=" + unique(),
+                .properties("nebis.connections=application", "nebis.idempotent.failure-expression=none", "name=" + unique(),
+                        "nebis.idempotent.effects=database",
                         "nebis.idempotent.datasources.primary.create-schema=true", "nebis.idempotent.scope=public",
                         "nebis.idempotent.table-name=${name}", "nebis.idempotent.service=${name}",
                         "nebis.idempotent.lock.driver=none", "nebis.idempotent.limits.start-timeout-millis=60s",

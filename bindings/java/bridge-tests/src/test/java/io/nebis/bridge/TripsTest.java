@@ -82,7 +82,6 @@ class TripsTest {
                         "spring.datasource.username=app", "spring.datasource.password=app-secret",
                         "spring.datasource.hikari.maximum-pool-size=4",
                         "spring.data.redis.url=redis://nebis-lock:lock-secret@" + redis.address(),
-                        "nebis.idempotent.defaults=0.5",
                         "nebis.idempotent.datasources.primary.create-schema=true",
                         "nebis.idempotent.table-name=" + name, "nebis.idempotent.service=" + name,
                         "nebis.idempotent.key-prefix=" + name, "nebis.idempotent.local-cache-millis=0",
@@ -115,9 +114,10 @@ class TripsTest {
     @ParameterizedTest
     @CsvSource({"postgres,native,lettuce", "postgres,application,lettuce", "mariadb,native,lettuce",
         "mariadb,application,jedis"})
-    void aFreshRequestAddsThreeTripsAndADuplicateTakesOneOrTwo(String server, String connections, String client)
-            throws Exception {
-        Ledger ledger = start(server, "nebis.connections=" + connections, "spring.data.redis.client-type=" + client);
+    void withACacheAFreshRequestAddsThreeTripsAndADuplicateTakesOneOrTwo(String server, String connections,
+            String client) throws Exception {
+        Ledger ledger = start(server, "nebis.connections=" + connections, "spring.data.redis.client-type=" + client,
+                "nebis.idempotent.lock.cache-only=true");
         long own = Long.MAX_VALUE;
         for (int i = 0; i < REQUESTS; i++) {
             own = Math.min(own, trips(() -> ledger.unprotected(Shop.unique())));
@@ -144,9 +144,8 @@ class TripsTest {
 
     @ParameterizedTest
     @CsvSource({"postgres,native", "mariadb,application"})
-    void withTheCurrentDefaultsAFreshRequestAddsTwoTripsAndSkipsRedis(String server, String connections)
-            throws Exception {
-        Ledger ledger = start(server, "nebis.connections=" + connections, "nebis.idempotent.defaults=0.6");
+    void aFreshRequestAddsTwoTripsAndSkipsRedis(String server, String connections) throws Exception {
+        Ledger ledger = start(server, "nebis.connections=" + connections);
         long own = Long.MAX_VALUE;
         long fresh = Long.MAX_VALUE;
         long duplicate = Long.MAX_VALUE;
@@ -173,7 +172,7 @@ class TripsTest {
 
     @Test
     void onMysqlWithJdbcAFreshRequestAddsFiveTripsAndADuplicateTakesTwo() throws Exception {
-        Ledger ledger = start("mysql-server", "nebis.connections=application", "nebis.idempotent.defaults=0.7");
+        Ledger ledger = start("mysql-server", "nebis.connections=application");
         String known = Shop.unique();
         ledger.book(known);
         int own = fewestTrips(ledger::unprotected).size();
@@ -183,7 +182,7 @@ class TripsTest {
 
     @Test
     void aMethodAboveATransactionAddsThreeTripsAndSkipsRedis() throws Exception {
-        Ledger ledger = start("postgres", "nebis.idempotent.defaults=0.7");
+        Ledger ledger = start("postgres");
         Counter counter = context.getBean(Counter.class);
         int own = fewestTrips(ledger::unprotected).size();
         assertThat(fewestTrips(counter::count)).hasSize(own + 3);
@@ -191,10 +190,10 @@ class TripsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"defaults=0.6", "lock.skip-atomic=false", "lock.cache-only=true", "lock.driver=redis",
+    @ValueSource(strings = {"lock.skip-atomic=false", "lock.cache-only=true", "lock.driver=redis",
         "fail-open=false", "profile=article"})
     void aMethodAboveATransactionKeepsTheLockWhereItWasAskedFor(String setting) throws Exception {
-        start("postgres", "nebis.idempotent.defaults=0.7", "nebis.idempotent." + setting);
+        start("postgres", "nebis.idempotent." + setting);
         List<String> commands = redis.recordTrips();
         await().untilAsserted(() -> {
             context.getBean(Counter.class).count(Shop.unique());
@@ -220,10 +219,10 @@ class TripsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"defaults=0.5,MGET", "lock.cache-only=true,MGET", "lock.driver=redis,EVAL",
+    @CsvSource({"lock.cache-only=true,MGET", "lock.driver=redis,EVAL",
         "lock.cache-only=false,EVAL", "claim=inside,EVAL", "profile=article,EVAL"})
     void theLockIsKeptWhereItWasAskedFor(String setting, String command) throws Exception {
-        Ledger ledger = start("postgres", "nebis.idempotent.defaults=0.6", "nebis.idempotent." + setting);
+        Ledger ledger = start("postgres", "nebis.idempotent." + setting);
         List<String> commands = redis.recordTrips();
         await().untilAsserted(() -> {
             ledger.book(Shop.unique());

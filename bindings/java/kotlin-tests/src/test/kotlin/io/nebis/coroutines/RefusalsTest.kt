@@ -49,7 +49,7 @@ class RefusalsTest {
 
     @Service
     class ReturnsResult {
-        @Idempotent(effects = "external", keyExpression = "#id", settings = ["defaults=0.6"])
+        @Idempotent(effects = "external", keyExpression = "#id")
         suspend fun pay(id: String): Result<String> = Result.success(id)
     }
 

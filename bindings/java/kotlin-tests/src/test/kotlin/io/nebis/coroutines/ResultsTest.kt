@@ -19,10 +19,6 @@ private suspend fun receipt(id: String) = runCatching { Receipt(200, Work.run(id
 
 @Service
 class Results {
-    /** The defaults of this application only warn about it. */
-    @Idempotent(effects = "external", keyExpression = "#id")
-    suspend fun suspending(id: String): Result<Receipt> = receipt(id)
-
     @Idempotent(effects = "external", keyExpression = "#id")
     fun blocking(id: String): Result<Receipt> = runBlocking { receipt(id) }
 

@@ -47,19 +47,12 @@ class MonoTest {
     void aFailureThatChangedNoRowReleasesTheKey() {
         work.body = sql("select * from payment where id = :id").then(sql("delete from payment where id = :id"))
                 .then(REFUSAL);
-        assertThat(retryAfterRefusal(pay)).isEqualTo("paid");
+        assertThat(retryAfterRefusal(payments.book(work.id))).isEqualTo("paid");
     }
 
     @Test
-    void aRollbackReleasesTheKey() {
-        work.body = insert.then(REFUSAL);
-        assertThat(retryAfterRefusal(payments.payInTransaction(work.id))).isEqualTo("paid");
-        assertThat(outcome(payments.payInTransaction(work.id))).isEqualTo("paid");
-    }
-
-    @Test
-    void aWriteWithoutATransactionKeepsTheKey() {
-        work.body = insert.then(REFUSAL);
+    void aMethodWithOnlyAWindowKeepsTheKey() {
+        work.body = REFUSAL;
         assertThat(retryAfterRefusal(pay)).isEqualTo("outcome-unknown");
     }
 
@@ -67,14 +60,9 @@ class MonoTest {
     void aNestedCommitKeepsTheKey() {
         Work inner = new Work();
         inner.body = insert;
-        work.body = payments.payInTransaction(inner.id).then(REFUSAL);
-        assertThat(retryAfterRefusal(pay)).isEqualTo("outcome-unknown");
-    }
-
-    @Test
-    void aTimeoutKeepsTheKey() {
-        work.body = Mono.error(new IllegalStateException("balance too low", new TimeoutException()));
-        assertThat(retryAfterRefusal(pay)).isEqualTo("outcome-unknown");
+        work.body = payments.bookInTransaction(inner.id).then(REFUSAL);
+        assertThat(retryAfterRefusal(payments.book(work.id))).isEqualTo("balance too low");
+        assertThat(work.runs).hasValue(1);
     }
 
     @Test
@@ -86,8 +74,8 @@ class MonoTest {
     @Test
     void aDatabaseMethodKeepsNothingWithoutACommit() {
         for (Mono<String> call : List.of(payments.book(work.id), payments.bookInTransaction(work.id))) {
-            work.body = Mono.just("failure");
-            assertThat(outcome(call)).isEqualTo("failure");
+            work.body = Mono.just("no");
+            assertThat(outcome(call)).isEqualTo("no");
             work.body = Mono.error(new IllegalStateException("no price", new TimeoutException()));
             assertThat(outcome(call)).isEqualTo("no price");
         }
@@ -100,33 +88,33 @@ class MonoTest {
     @Test
     void aSuccessIsFinalAlthoughItsWriteIsNotSeen() {
         work.body = Mono.just("no");
-        assertThat(outcome(payments.confirm(work.id))).isEqualTo("no");
+        assertThat(outcome(payments.book(work.id))).isEqualTo("no");
         work.body = Mono.defer(() -> Mono.fromFuture(insert.toFuture()));
-        assertThat(outcome(payments.confirm(work.id))).isEqualTo("paid");
-        assertThat(outcome(payments.confirm(work.id))).isEqualTo("paid");
+        assertThat(outcome(payments.book(work.id))).isEqualTo("paid");
+        assertThat(outcome(payments.book(work.id))).isEqualTo("paid");
         assertThat(work.runs).hasValue(2);
     }
 
     @Test
     void aRollbackFreesTheKeyOfASuccess() {
         work.body = insert;
-        assertThat(outcome(transactions.transactional(payments.confirm(work.id).then(REFUSAL))))
+        assertThat(outcome(transactions.transactional(payments.book(work.id).then(REFUSAL))))
                 .isEqualTo("balance too low");
         work.body = Mono.just("nothing to write");
-        assertThat(outcome(transactions.transactional(payments.confirm(work.id).then(REFUSAL))))
+        assertThat(outcome(transactions.transactional(payments.book(work.id).then(REFUSAL))))
                 .isEqualTo("balance too low");
-        assertThat(outcome(transactions.transactional(payments.confirm(work.id)))).isEqualTo("nothing to write");
-        assertThat(outcome(payments.confirm(work.id))).isEqualTo("nothing to write");
+        assertThat(outcome(transactions.transactional(payments.book(work.id)))).isEqualTo("nothing to write");
+        assertThat(outcome(payments.book(work.id))).isEqualTo("nothing to write");
         assertThat(work.runs).hasValue(3);
     }
 
     @Test
     void aSuccessInItsOwnTransactionIsFinalWithoutAWrite() {
         work.body = Mono.just("no");
-        assertThat(outcome(payments.confirmInTransaction(work.id))).isEqualTo("no");
+        assertThat(outcome(payments.bookInTransaction(work.id))).isEqualTo("no");
         work.body = Mono.just("nothing to write");
-        assertThat(outcome(payments.confirmInTransaction(work.id))).isEqualTo("nothing to write");
-        assertThat(outcome(payments.confirmInTransaction(work.id))).isEqualTo("nothing to write");
+        assertThat(outcome(payments.bookInTransaction(work.id))).isEqualTo("nothing to write");
+        assertThat(outcome(payments.bookInTransaction(work.id))).isEqualTo("nothing to write");
         assertThat(work.runs).hasValue(2);
     }
 
@@ -171,10 +159,11 @@ class MonoTest {
 
     @Test
     void theRecordFollowsTheCallersTransaction() {
+        Mono<String> book = payments.book(work.id);
         work.body = insert;
-        assertThat(outcome(transactions.transactional(pay.then(REFUSAL)))).isEqualTo("balance too low");
-        assertThat(outcome(transactions.transactional(pay))).isEqualTo("paid");
-        assertThat(outcome(pay)).isEqualTo("paid");
+        assertThat(outcome(transactions.transactional(book.then(REFUSAL)))).isEqualTo("balance too low");
+        assertThat(outcome(transactions.transactional(book))).isEqualTo("paid");
+        assertThat(outcome(book)).isEqualTo("paid");
         assertThat(work.runs).hasValue(2);
     }
 

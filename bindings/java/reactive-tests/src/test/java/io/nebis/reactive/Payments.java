@@ -34,37 +34,20 @@ class Payments {
         return Work.run(id);
     }
 
-    @Idempotent(window = "1h")
-    @Transactional
-    public Mono<String> payInTransaction(String id) {
-        return Work.run(id);
-    }
-
     @Idempotent(effects = "external", keyGenerator = "counting", duplicateHandler = "wait",
             settings = "wait-millis=50s")
     public Mono<String> payOrWait(String id) {
         return Work.run(id);
     }
 
-    @Idempotent(effects = "database", keyExpression = "#id", scope = "public")
+    @Idempotent(effects = "database", keyExpression = "#id", scope = "public", failureExpression = "#result == 'no'")
     public Mono<String> book(String id) {
         return Work.run(id);
     }
 
-    @Idempotent(effects = "database", keyExpression = "#id", scope = "public")
+    @Idempotent(effects = "database", keyExpression = "#id", scope = "public", failureExpression = "#result == 'no'")
     @Transactional
     public Mono<String> bookInTransaction(String id) {
-        return Work.run(id);
-    }
-
-    @Idempotent(effects = "database", keyExpression = "#id", scope = "public", failureExpression = "#result == 'no'")
-    public Mono<String> confirm(String id) {
-        return Work.run(id);
-    }
-
-    @Idempotent(effects = "database", keyExpression = "#id", scope = "public", failureExpression = "#result == 'no'")
-    @Transactional
-    public Mono<String> confirmInTransaction(String id) {
         return Work.run(id);
     }
 

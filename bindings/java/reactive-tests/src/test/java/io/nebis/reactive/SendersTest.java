@@ -26,9 +26,7 @@ import reactor.core.publisher.Mono;
 /** Runs the cases that every HTTP entry point passes, on WebFlux. */
 class SendersTest {
     private static final String KEY = "Idempotency-Key";
-    private static final String V3 = "defaults=0.3";
-    private static final String V4 = "defaults=0.4";
-    private static final String[] NO_CACHE = Stream.of("order3", "order4", "known3", "known4")
+    private static final String[] NO_CACHE = Stream.of("sendersOrder", "sendersKnown")
             .map(name -> "nebis.idempotent.operations." + name + ".local-cache-millis=0").toArray(String[]::new);
 
     static class Login {
@@ -50,63 +48,33 @@ class SendersTest {
 
     @RestController
     static class Routes {
-        @PostMapping("/v3/content")
-        @Idempotent(window = "60s", settings = V3)
-        public Mono<String> content3(@RequestBody Map<String, String> body) {
+        @PostMapping("/content")
+        @Idempotent(settings = {"duplicate-handler=wait", "on-finished=replay"})
+        public Mono<String> content(@RequestBody Map<String, String> body) {
             return run(body);
         }
 
-        @PostMapping("/v3/public")
-        @Idempotent(window = "60s", scope = "public", settings = V3)
-        public Mono<String> shared3(@RequestBody Map<String, String> body) {
+        @PostMapping("/public")
+        @Idempotent(window = "60s", scope = "public")
+        public Mono<String> shared(@RequestBody Map<String, String> body) {
             return run(body);
         }
 
-        @PostMapping("/v3/order")
-        @Idempotent(bizType = "order3", keyExpression = "#body['order']", settings = V3)
-        public Mono<String> order3(@RequestBody Map<String, String> body) {
+        @PostMapping("/order")
+        @Idempotent(bizType = "sendersOrder", keyExpression = "#body['order']")
+        public Mono<String> order(@RequestBody Map<String, String> body) {
             return run(body);
         }
 
-        @PostMapping("/v3/keyed")
-        @Idempotent(keyFromHeader = KEY, settings = V3)
-        public Mono<String> keyed3(@RequestBody Map<String, String> body) {
+        @PostMapping("/keyed")
+        @Idempotent(keyFromHeader = KEY)
+        public Mono<String> keyed(@RequestBody Map<String, String> body) {
             return run(body);
         }
 
-        @PostMapping("/v3/known")
-        @Idempotent(bizType = "known3", keyFromHeader = KEY, settings = V3)
-        public Mono<String> known3(@RequestBody Map<String, String> body) {
-            return run(body);
-        }
-
-        @PostMapping("/v4/content")
-        @Idempotent(settings = {V4, "duplicate-handler=wait", "on-finished=replay"})
-        public Mono<String> content4(@RequestBody Map<String, String> body) {
-            return run(body);
-        }
-
-        @PostMapping("/v4/public")
-        @Idempotent(window = "60s", scope = "public", settings = V4)
-        public Mono<String> shared4(@RequestBody Map<String, String> body) {
-            return run(body);
-        }
-
-        @PostMapping("/v4/order")
-        @Idempotent(bizType = "order4", keyExpression = "#body['order']", settings = V4)
-        public Mono<String> order4(@RequestBody Map<String, String> body) {
-            return run(body);
-        }
-
-        @PostMapping("/v4/keyed")
-        @Idempotent(keyFromHeader = KEY, settings = V4)
-        public Mono<String> keyed4(@RequestBody Map<String, String> body) {
-            return run(body);
-        }
-
-        @PostMapping("/v4/known")
-        @Idempotent(bizType = "known4", keyFromHeader = KEY, settings = V4)
-        public Mono<String> known4(@RequestBody Map<String, String> body) {
+        @PostMapping("/known")
+        @Idempotent(bizType = "sendersKnown", keyFromHeader = KEY)
+        public Mono<String> known(@RequestBody Map<String, String> body) {
             return run(body);
         }
 

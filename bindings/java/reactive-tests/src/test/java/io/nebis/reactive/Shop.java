@@ -40,7 +40,7 @@ class Shop {
     private Payments payments;
 
     @PostMapping("/orders")
-    @Idempotent(window = "1h")
+    @Idempotent(effects = "database", window = "1h", failureExpression = "none")
     public Mono<ResponseEntity<String>> order(@RequestBody Mono<Order> order, ServerWebExchange exchange) {
         exchange.getResponse().getHeaders().add("X-Receipt", App.unique());
         return order.flatMap(one -> Work.run(one.id()))
@@ -101,7 +101,8 @@ class Shop {
 
     @PostMapping("/guarded")
     @PreAuthorize("authentication.name == 'ann'")
-    @Idempotent(window = "1h", keyExpression = "#order.id", scope = "public")
+    @Idempotent(effects = "database", window = "1h", keyExpression = "#order.id", scope = "public",
+            failureExpression = "none")
     public Mono<String> guarded(@RequestBody Order order) {
         return Work.run(order.id());
     }

@@ -29,8 +29,7 @@ class WebFluxStepsTest {
             return Mono.just("paid");
         }
 
-        @Idempotent(bizType = "book", effects = "external", keyFromHeader = "Idempotency-Key", scope = "public",
-                settings = "defaults=0.7")
+        @Idempotent(bizType = "book", effects = "external", keyFromHeader = "Idempotency-Key", scope = "public")
         public Mono<String> book() {
             return Mono.just("booked");
         }
@@ -43,7 +42,7 @@ class WebFluxStepsTest {
         private Bank bank;
 
         @PostMapping("/steps")
-        @Idempotent(bizType = "steps", keyFromHeader = "Idempotency-Key", steps = "charge", settings = "defaults=0.5")
+        @Idempotent(bizType = "steps", keyFromHeader = "Idempotency-Key", steps = "charge")
         public Mono<String> checkout(@RequestBody boolean catches) {
             return bank.charge().onErrorReturn(failure -> catches, "failed");
         }
@@ -55,8 +54,7 @@ class WebFluxStepsTest {
         private Bank bank;
 
         @PostMapping("/enveloped")
-        @Idempotent(bizType = "enveloped", keyFromHeader = "Idempotency-Key", steps = "charge",
-                settings = "defaults=0.5")
+        @Idempotent(bizType = "enveloped", keyFromHeader = "Idempotency-Key", steps = "charge")
         public Mono<String> checkout() {
             return bank.charge();
         }

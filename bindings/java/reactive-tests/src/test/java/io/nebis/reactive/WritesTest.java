@@ -31,13 +31,13 @@ class WritesTest {
     private final List<Function<String, Mono<String>>> methods = List.of(requests::plain, requests::inTransaction);
 
     static class Requests {
-        @Idempotent(effects = "database", keyExpression = "#id", scope = "public", settings = "defaults=0.5",
+        @Idempotent(effects = "database", keyExpression = "#id", scope = "public",
                 failureExpression = "#result == 'refused'")
         public Mono<String> plain(String id) {
             return Work.run(id);
         }
 
-        @Idempotent(effects = "database", keyExpression = "#id", scope = "public", settings = "defaults=0.5",
+        @Idempotent(effects = "database", keyExpression = "#id", scope = "public",
                 failureExpression = "#result == 'refused'")
         @Transactional
         public Mono<String> inTransaction(String id) {
@@ -94,7 +94,6 @@ class WritesTest {
         Mono<String> work = sql("select debit(1)").then(EXCEPTION);
         assertThat(retry(requests::plain, work)).isEqualTo("outcome-unknown");
         assertThat(retry(requests::inTransaction, work)).isEqualTo("ran");
-        assertThat(retry(App.bean(Payments.class)::book, work)).as("under older defaults").isEqualTo("refused");
         assertThat(retry(requests::plain, sql("select total()").then(EXCEPTION))).isEqualTo("ran");
     }
 

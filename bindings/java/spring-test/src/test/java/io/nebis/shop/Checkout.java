@@ -61,10 +61,4 @@ public class Checkout {
     public void run(String order) {
         Services.BODY.get().accept(order);
     }
-
-    @Idempotent(bizType = "older", effects = "database", keyExpression = "#order", scope = "public",
-            settings = "defaults=0.6")
-    public void runWithOlderDefaults(String order) {
-        Services.BODY.get().accept(order);
-    }
 }

@@ -40,9 +40,7 @@ public class Application {
     static SpringApplicationBuilder on(Server server, boolean jpa, Path folder) {
         SpringApplicationBuilder builder = new SpringApplicationBuilder(Application.class).bannerMode(Banner.Mode.OFF)
                 .properties("logging.level.root=warn", "url=" + server.url(),
-                        // Each server and each of JDBC and JPA runs once with declared effects, and once without.
-                        "nebis.idempotent.defaults=" + (declares(server, jpa) ? "0.4" : "0.3"),
-                        "nebis.idempotent.effects=" + (declares(server, jpa) ? "database" : "undeclared"),
+                        "nebis.idempotent.effects=database", "nebis.idempotent.failure-expression=none",
                         // The JDBC and JPA tests share most cases, so these run on both kinds of connection.
                         "nebis.connections=" + (jpa ? "application" : "native"),
                         "spring.data.jpa.repositories.enabled=false",
@@ -57,15 +55,9 @@ public class Application {
         List.of("inSqlite.datasource-name=file", "openInSqlite.datasource-name=file", "named.datasource-name=same",
                 "elsewhere.datasource-name=other", "misplaced.datasource-name=other",
                 "misplaced.table-name=tx_" + server.name().toLowerCase(Locale.ROOT),
-                "future.defaults=0.3", "future.effects=undeclared",
-                "readOnly.defaults=0.3", "readOnly.effects=undeclared",
                 "snapshot.lock-renew.renew-interval-millis=20")
                 .forEach(setting -> builder.properties("nebis.idempotent.operations." + setting));
         return builder;
-    }
-
-    static boolean declares(Server server, boolean jpa) {
-        return (server == Server.POSTGRES) == jpa;
     }
 
     private static void addDataSource(SpringApplicationBuilder builder, String name, String url) {

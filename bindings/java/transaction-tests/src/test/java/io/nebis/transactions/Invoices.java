@@ -24,7 +24,6 @@ public class Invoices {
         entities.persist(new Invoice(id));
     }
 
-    /** Its effects are declared only in the runs that declare all. */
     @Idempotent(bizType = "openForCaller", keyExpression = "#id")
     public String openInCallersTransaction(String id) {
         entities.persist(new Invoice(id));

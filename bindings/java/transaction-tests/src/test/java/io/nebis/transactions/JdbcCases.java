@@ -15,6 +15,7 @@ import java.util.Map;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.springframework.context.annotation.Bean;
+import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
@@ -57,6 +58,11 @@ abstract class JdbcCases extends CallersTransactionCases {
             routing.setTargetDataSources(Map.of("only", target));
             routing.afterPropertiesSet();
             return new JdbcTransactionManager(new LazyConnectionDataSourceProxy(routing));
+        }
+
+        @Bean
+        JdbcTemplate jdbcTemplate(JdbcTransactionManager transactions) {
+            return new JdbcTemplate(transactions.getDataSource());
         }
     }
 
@@ -108,7 +114,7 @@ abstract class JdbcCases extends CallersTransactionCases {
     }
 
     @Test
-    void aRoutingDataSourceGetsTheStatementOnlyOfADeclaredMethod() throws Exception {
+    void aRoutingDataSourceGetsTheStatement() throws Exception {
         try (var routed = Application.on(server, false, folder).sources(Routed.class, Payments.class).run()) {
             List<Status> afterCommit = new ArrayList<>();
             routed.getBean(Payments.class).onNextRun(() -> {
@@ -121,8 +127,7 @@ abstract class JdbcCases extends CallersTransactionCases {
                 return null;
             });
             routed.getBean(Payments.class).required(key);
-            assertThat(afterCommit)
-                    .containsExactly(Application.declares(server, false) ? Status.SUCCESS : Status.PROCESSING);
+            assertThat(afterCommit).containsExactly(Status.SUCCESS);
             assertThat(status()).isEqualTo(Status.SUCCESS);
         }
     }

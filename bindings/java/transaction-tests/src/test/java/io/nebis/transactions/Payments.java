@@ -101,7 +101,7 @@ public class Payments {
         return pay(key);
     }
 
-    @Idempotent(bizType = "future", keyExpression = "#key")
+    @Idempotent(bizType = "future", effects = "external", keyExpression = "#key")
     @Transactional
     public CompletableFuture<String> future(String key) throws Exception {
         return CompletableFuture.completedFuture(pay(key));

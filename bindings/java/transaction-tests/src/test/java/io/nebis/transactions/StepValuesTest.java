@@ -97,15 +97,14 @@ class StepValuesTest {
     }
 
     static class Shop {
-        @Idempotent(bizType = "earlier", keyExpression = "#p0", scope = "public",
+        @Idempotent(bizType = "quote", keyExpression = "#p0", scope = "public",
                 steps = {"plain", "readOnly", "atomic", "create"})
-        public Object earlier(String order) {
+        public Object quote(String order) {
             return body.get();
         }
 
-        @Idempotent(bizType = "current", keyExpression = "#p0", scope = "public", settings = "defaults=0.5",
-                steps = {"atomic", "create", "pay"})
-        public Object current(String order) {
+        @Idempotent(bizType = "buy", keyExpression = "#p0", scope = "public", steps = {"atomic", "create", "pay"})
+        public Object buy(String order) {
             return body.get();
         }
     }
@@ -134,31 +133,31 @@ class StepValuesTest {
     }
 
     @Test
-    void valuesWithoutWritesAreKeptOnceTheRequestHasAnEffect() {
+    void valuesWithoutWritesAreKept() {
         body = () -> List.of(steps.plain(), steps.readOnly(), steps.atomic(false), steps.create(new Purchase()).state);
-        interrupt("earlier.create", StepFault.BEFORE, shop::earlier);
-        interrupt("earlier.create", StepFault.AFTER, shop::earlier);
-        assertThat(shop.earlier(order)).isEqualTo(List.of(4, 5, 6, "new"));
+        interrupt("quote.create", StepFault.BEFORE, shop::quote);
+        interrupt("quote.create", StepFault.AFTER, shop::quote);
+        assertThat(shop.quote(order)).isEqualTo(List.of(1, 2, 3, "new"));
     }
 
     @Test
     void theStartNamesEachStepThatReturnsAnEntity(CapturedOutput output) {
-        assertThat(output).contains("'current.create' returns a JPA entity").doesNotContain("atomic' returns a JPA");
+        assertThat(output).contains("'buy.create' returns a JPA entity").doesNotContain("atomic' returns a JPA");
     }
 
     @Test
     void aValueAfterARollbackIsReplayed() {
         body = () -> steps.atomic(true) + steps.create(new Purchase()).state;
-        interrupt("current.create", StepFault.AFTER, shop::current);
-        assertThat(shop.current(order)).isEqualTo("1new");
+        interrupt("buy.create", StepFault.AFTER, shop::buy);
+        assertThat(shop.buy(order)).isEqualTo("1new");
     }
 
     @Test
     void aCallersTransactionCannotHoldTheSteps() {
         body = () -> steps.create(new Purchase()).state;
-        assertThatThrownBy(() -> context.getBean(TransactionTemplate.class).execute(status -> shop.current(order)))
+        assertThatThrownBy(() -> context.getBean(TransactionTemplate.class).execute(status -> shop.buy(order)))
                 .hasFieldOrPropertyWithValue("problem", "unfinished");
-        assertThat(shop.current(order)).isEqualTo("new");
+        assertThat(shop.buy(order)).isEqualTo("new");
     }
 
     @Test
@@ -169,11 +168,11 @@ class StepValuesTest {
             steps.pay(steps.create(purchase), saves.get());
             return purchase.id;
         };
-        interrupt("current.create", StepFault.AFTER, shop::current);
-        assertThatThrownBy(() -> shop.current(order)).hasMessageContaining("has set Purchase.state without saving it");
+        interrupt("buy.create", StepFault.AFTER, shop::buy);
+        assertThatThrownBy(() -> shop.buy(order)).hasMessageContaining("has set Purchase.state without saving it");
         saves.set(true);
-        interrupt("current.pay", StepFault.AFTER, shop::current);
+        interrupt("buy.pay", StepFault.AFTER, shop::buy);
         assertThat(context.getBean(JdbcTemplate.class).queryForObject("SELECT state FROM tx_purchases WHERE id = ?",
-                String.class, shop.current(order))).isEqualTo("paid");
+                String.class, shop.buy(order))).isEqualTo("paid");
     }
 }

@@ -3,6 +3,7 @@ package io.nebis.transactions;
 
 import io.nebis.spring.Idempotent;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -57,7 +58,7 @@ public class Transfers {
         return write(key);
     }
 
-    @Idempotent(bizType = "sendInSnapshot", keyExpression = "#key", effects = "undeclared", settings = "defaults=0.3")
+    @Idempotent(bizType = "sendInSnapshot", keyExpression = "#key", unknownExceptions = UncheckedIOException.class)
     @Transactional(isolation = Isolation.REPEATABLE_READ, rollbackFor = Exception.class)
     public String sendInSnapshot(String key) throws Exception {
         return write(key);

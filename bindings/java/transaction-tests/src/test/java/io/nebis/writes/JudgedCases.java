@@ -88,7 +88,7 @@ abstract class JudgedCases extends WriteCases {
             statements.replaceAll(sql -> sql.replaceFirst(" returning \\w+$", ""));
         }
         for (String sql : statements) {
-            for (Method method : declaredMethods()) {
+            for (Method method : methods()) {
                 judge(method, false, List.of(sample(sql, false, random)));
             }
             judge(requests::plain, true, List.of(sample(sql, false, random)));
@@ -100,7 +100,7 @@ abstract class JudgedCases extends WriteCases {
         Random random = new Random(SEED);
         for (int i = 0; i < GENERATED; i++) {
             List<Sample> samples = random.ints(1 + random.nextInt(2)).mapToObj(unused -> generate(random)).toList();
-            judge(pick(random, declaredMethods()), random.nextInt(3) == 0, samples);
+            judge(pick(random, methods()), random.nextInt(3) == 0, samples);
         }
     }
 
@@ -122,22 +122,15 @@ abstract class JudgedCases extends WriteCases {
     }
 
     @Test
-    void underOlderDefaultsTheServerCanStillFreeAKey() {
-        for (Method method : List.<Method>of(requests::underOlderDefaults, requests::undeclared)) {
-            assertThat(afterException(method, sql("select balance(1)"))).isEqualTo(Retry.RUNS);
-        }
-    }
-
-    @Test
     void aQuestionThatFailsLeavesTheDoubtAndTheTransaction() {
         RecordingPool.withBrokenCatalog(() -> {
             int before = ledgerRows();
-            for (Method method : declaredMethods()) {
+            for (Method method : methods()) {
                 assertThat(afterRefusal(method, sql("select pay(1)"))).isEqualTo(Retry.REPLAYED);
                 assertThat(afterRefusal(method, sql("select balance(1)"))).isEqualTo(Retry.REPLAYED);
                 assertThat(afterRefusal(method, sql("select count(*) from account"))).isEqualTo(Retry.RUNS);
             }
-            assertThat(ledgerRows()).isEqualTo(before + declaredMethods().size());
+            assertThat(ledgerRows()).isEqualTo(before + methods().size());
         });
     }
 

@@ -28,19 +28,9 @@ public class Requests {
         return work.call();
     }
 
-    @Idempotent(effects = "database", keyExpression = "#key", settings = "defaults=0.4")
-    public String underOlderDefaults(String key) throws Exception {
-        return work.call();
-    }
-
     @Idempotent(effects = "database", keyExpression = "#key", failureExpression = REFUSED, settings = "claim=inside")
     @Transactional
     public String claimedInside(String key) throws Exception {
-        return work.call();
-    }
-
-    @Idempotent(keyExpression = "#key", settings = "defaults=0.3")
-    public String undeclared(String key) throws Exception {
         return work.call();
     }
 }

@@ -92,7 +92,7 @@ abstract class WriteCases {
                 .properties("logging.level.root=error", "spring.data.jpa.repositories.enabled=false",
                         "spring.jpa.hibernate.ddl-auto=none", "pool.url=" + url, "pool.user=" + user,
                         "pool.password=" + user + "-secret", "nebis.sql.read-only-functions=rate",
-                        "nebis.idempotent.defaults=0.5", "nebis.idempotent.service=writes",
+                        "nebis.idempotent.service=writes",
                         "nebis.idempotent.scope=public", "nebis.idempotent.table-name=writes_record",
                         "nebis.idempotent.datasources.primary.create-schema=true",
                         "nebis.idempotent.lock-expire-millis=60s", "nebis.idempotent.budget-millis=20s").run();
@@ -126,7 +126,7 @@ abstract class WriteCases {
             entities.createQuery("update Account set cents = cents - 1 where cents < 0").executeUpdate();
             jdbc.execute(nextIdQuery());
         });
-        for (Method method : List.<Method>of(requests::plain, requests::atomic, requests::undeclared)) {
+        for (Method method : List.<Method>of(requests::plain, requests::atomic)) {
             assertThat(afterException(method, queries)).isEqualTo(Retry.RUNS);
         }
     }
@@ -134,7 +134,7 @@ abstract class WriteCases {
     @Test
     void aBatchCountsOnlyIfItChangesARow() {
         String sql = "update account set cents = cents + 1 where id = ?";
-        for (Method method : declaredMethods()) {
+        for (Method method : methods()) {
             assertThat(afterRefusal(method, () -> jdbc.batchUpdate(sql, List.of(new Object[] {7}, new Object[] {8}))))
                     .isEqualTo(Retry.RUNS);
             assertThat(afterRefusal(method, () -> jdbc.batchUpdate(sql, List.of(new Object[] {7}, new Object[] {1}))))
@@ -144,7 +144,7 @@ abstract class WriteCases {
 
     @Test
     void aDoubtKeepsAValue() {
-        for (Method method : List.<Method>of(requests::plain, requests::atomic, requests::underOlderDefaults)) {
+        for (Method method : List.<Method>of(requests::plain, requests::atomic)) {
             assertThat(afterRefusal(method, sql("select pay(id) from account"))).isEqualTo(Retry.REPLAYED);
         }
     }
@@ -162,15 +162,6 @@ abstract class WriteCases {
     }
 
     @Test
-    void olderDefaultsTreatAnExceptionAsBefore() {
-        assertThat(afterException(requests::underOlderDefaults, sql("select pay(1)"))).isEqualTo(Retry.REPLAYED);
-        assertThat(afterException(requests::undeclared, sql("select pay(1)"))).isEqualTo(Retry.UNKNOWN);
-        for (Method method : List.<Method>of(requests::underOlderDefaults, requests::undeclared)) {
-            assertThat(afterException(method, sql("select pay(0) from account"))).isEqualTo(Retry.RUNS);
-        }
-    }
-
-    @Test
     void aFunctionCanBeDeclaredReadOnly() {
         assertThat(afterException(requests::plain, sql("select rate(1)"))).isEqualTo(Retry.RUNS);
         assertThat(afterException(requests::plain, sql("select rate(pay(1))"))).isEqualTo(Retry.UNKNOWN);
@@ -182,7 +173,7 @@ abstract class WriteCases {
             jdbc.update("insert into ledger values (1)");
             jdbc.execute("select pay(1)");
         });
-        for (Method method : declaredMethods()) {
+        for (Method method : methods()) {
             int before = ledgerRows();
             assertThat(afterException(method, () -> IdempotentContext.current().withoutEffect(log)))
                     .isEqualTo(Retry.RUNS);
@@ -209,7 +200,6 @@ abstract class WriteCases {
                 return value;
             };
             assertThat(sentBy(requests::plain)).isEqualTo(unprotected);
-            assertThat(sentBy(requests::underOlderDefaults)).isEqualTo(unprotected);
             assertThat(sentBy(requests::recordedAfterCommit)).isEqualTo(inTransaction);
             sentBy(requests::atomic); // the first request learns whether the records are in this database
             assertThat(sentBy(requests::atomic)).filteredOn(sql -> !sql.contains("writes_record"))
@@ -227,7 +217,7 @@ abstract class WriteCases {
         assertThat(sentBy(requests::recordedAfterCommit)).containsExactly("connect", "select pay(0)", "commit");
     }
 
-    List<Method> declaredMethods() {
+    List<Method> methods() {
         return List.of(requests::plain, requests::atomic, requests::recordedAfterCommit);
     }
 

@@ -159,19 +159,6 @@ class ClientsTest {
 
     @ParameterizedTest
     @EnumSource
-    void aSuccessAfterASuccessfulCallIsFinal(Kind client) {
-        work = () -> client.pay("tea", READ);
-        orders().click(order);
-        Bank.answer(402, "{}");
-        work = () -> catchThrowable(() -> client.pay("tea"));
-        for (int click = 0; click < 3; click++) {
-            assertThat(orders().click(order)).isEqualTo("ordered");
-        }
-        assertThat(Bank.keyPattern()).isEqualTo("-bc");
-    }
-
-    @ParameterizedTest
-    @EnumSource
     void aCallStartsTheEffectOfAnExternalMethod(Kind client) {
         work = () -> client.pay("tea", READ);
         assertThatThrownBy(() -> orders().marked(order)).hasMessage("the INSERT failed");
@@ -246,14 +233,15 @@ class ClientsTest {
 
     @ParameterizedTest
     @EnumSource
-    void aStepSendsItsOwnKeyInEveryAttempt(Kind client) {
+    void aStepSendsItsOwnKeyWhichIsNewAfterAFailureWithoutAnEffect(Kind client) {
         work = () -> {
             client.pay("tea");
             assertThatThrownBy(() -> client.pay("cake")).hasStackTraceContaining("the second call of one step");
         };
         String key = catchThrowable(() -> shop.getBean(Shop.Checkouts.class).attempt(order)).getMessage();
-        assertThatThrownBy(() -> shop.getBean(Shop.Checkouts.class).attempt(order)).hasMessage(key);
-        assertThat(Bank.SEEN).extracting(Bank.Seen::key).containsExactly('"' + key + '"', '"' + key + '"');
+        String next = catchThrowable(() -> shop.getBean(Shop.Checkouts.class).attempt(order)).getMessage();
+        assertThat(Bank.SEEN).extracting(Bank.Seen::key).containsExactly('"' + key + '"', '"' + next + '"')
+                .doesNotHaveDuplicates();
     }
 
     @ParameterizedTest

@@ -52,16 +52,9 @@ class Shop {
             throw new NotExecutedException("try again");
         }
 
-        @Idempotent(bizType = "strict", effects = "database", keyExpression = "#p0", settings = "defaults=0.5")
+        @Idempotent(bizType = "strict", effects = "database", keyExpression = "#p0")
         public void strict(String key) {
             ClientsTest.work.run();
-        }
-
-        /** Under these defaults, a value without a write is final only after a successful call. */
-        @Idempotent(bizType = "click", effects = "database", window = "1h")
-        public String click(String form) {
-            ClientsTest.work.run();
-            return "ordered";
         }
 
         @Idempotent(bizType = "marked", effects = "external", keyExpression = "#p0", marksEffectStart = true)
@@ -85,7 +78,7 @@ class Shop {
             charges.charge();
         }
 
-        @Idempotent(bizType = "order5", keyExpression = "#p0", steps = {"pay", "save"}, settings = "defaults=0.5")
+        @Idempotent(bizType = "paidOrder", keyExpression = "#p0", steps = {"pay", "save"})
         public void order(String key, boolean payWhileSaving) {
             if (!payWhileSaving) {
                 charges.pay();

@@ -213,7 +213,6 @@ abstract class CompletionCases extends WriteMarkCases {
             throw new CannotAcquireLockException("pay", new SQLException("lock timeout", "40001"));
         };
         assertThat(answers(services::runWithoutTransaction, conflict)).endsWith("outcome-unknown");
-        assertThat(answers(checkout::runWithOlderDefaults, conflict)).endsWith("CannotAcquireLockException");
         assertThat(answers(services::runWithoutTransaction, () -> {
             write();
             jdbc.update("INSERT INTO crash_orders VALUES (NULL, '')");

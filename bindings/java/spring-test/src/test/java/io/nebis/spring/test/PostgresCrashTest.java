@@ -66,7 +66,7 @@ class PostgresCrashTest extends EffectMarkCases {
                     FOR EACH ROW EXECUTE FUNCTION crash_drop()""");
         Runnable dropped = () -> orders.run(() -> jdbc.update("INSERT INTO crash_dropped VALUES ('')"));
         assertThat(answers(checkout::run, dropped)).endsWith("ran").doesNotHaveDuplicates();
-        assertThat(answers(checkout::runWithOlderDefaults, dropped)).endsWith("ran").doesNotHaveDuplicates();
+        assertThat(answers(services::runWithoutTransaction, dropped)).endsWith("ran").doesNotHaveDuplicates();
     }
 
     @Test

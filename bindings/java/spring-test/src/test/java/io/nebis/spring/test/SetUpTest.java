@@ -4,7 +4,6 @@ package io.nebis.spring.test;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.zaxxer.hikari.HikariDataSource;
 import io.nebis.shop.Mailer;
 import io.nebis.spring.Idempotent;
 import io.nebis.spring.boot.NebisEngineAutoConfiguration;
@@ -12,28 +11,20 @@ import io.nebis.spring.core.CrashHooks;
 import io.nebis.spring.core.IdempotentConfiguration;
 import io.nebis.spring.jdbc.LocalTransactionConfiguration;
 import io.nebis.spring.test.CrashReport.Verdict;
-import javax.sql.DataSource;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration;
 import org.springframework.boot.autoconfigure.jdbc.DataSourceTransactionManagerAutoConfiguration;
 import org.springframework.boot.autoconfigure.jdbc.JdbcTemplateAutoConfiguration;
 import org.springframework.boot.autoconfigure.transaction.TransactionAutoConfiguration;
-import org.springframework.boot.logging.LogLevel;
-import org.springframework.boot.logging.LoggingSystem;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** An application with the oldest defaults, whose connections Nebis does not watch, and a pool of one. */
+/** The set-up of the crash test, in an application with a pool of one. */
 class SetUpTest {
-    private final LoggingSystem logging = LoggingSystem.get(getClass().getClassLoader());
     private final ApplicationContextRunner application = new ApplicationContextRunner()
             .withConfiguration(AutoConfigurations.of(DataSourceAutoConfiguration.class,
                     JdbcTemplateAutoConfiguration.class, DataSourceTransactionManagerAutoConfiguration.class,
@@ -47,7 +38,7 @@ class SetUpTest {
         @Autowired JdbcTemplate jdbc;
 
         @Transactional
-        @Idempotent(keyExpression = "#key")
+        @Idempotent(keyExpression = "#key", effects = "database", scope = "public")
         public void book(String key) {
             jdbc.update("INSERT INTO ledger VALUES (1)");
         }
@@ -57,7 +48,7 @@ class SetUpTest {
         @Autowired JdbcTemplate jdbc;
         @Autowired TransactionTemplate transactions;
 
-        @Idempotent(keyExpression = "#key", effects = "database", scope = "public", settings = "defaults=0.7")
+        @Idempotent(keyExpression = "#key", effects = "database", scope = "public")
         public void book(String key) {
             transactions.execute(open -> jdbc.update("INSERT INTO ledger VALUES (1)"));
         }
@@ -72,34 +63,22 @@ class SetUpTest {
     @AutoConfigureCrashTest(calls = Ledger.class)
     static class NamesProtectedBean { }
 
-    @AfterEach
-    void resetLogging() {
-        logging.setLogLevel("io.nebis", null);
-    }
-
     @Test
-    @ExtendWith(OutputCaptureExtension.class)
-    void anUndeclaredMethodHasPointsTooAndGetsOneWarning(CapturedOutput log) {
-        logging.setLogLevel("io.nebis", LogLevel.WARN); // another test's application may have turned logging off
+    void oneConnectionIsEnoughForEveryPoint() {
         application.withUserConfiguration(Plain.class).run(context -> {
             JdbcTemplate jdbc = context.getBean(JdbcTemplate.class);
             jdbc.execute("CREATE TABLE ledger (cents INT)");
             CrashReport report = context.getBean(CrashTest.class).of(context.getBean(Ledger.class)::book)
                     .effect("cents", () -> jdbc.queryForObject("SELECT sum(cents) FROM ledger", Long.class)).verify();
             assertThat(ShopCases.scenarios(report, Verdict.OK)).contains("die before commit", "fail after commit");
-            assertThat(report.toString()).contains("a retry can repeat an effect", "nebis.idempotent.defaults=0.7");
         });
-        // The method's missing scope has its own warning, which must advise the same value.
-        assertThat(log.getOut()).doesNotContainPattern("defaults(=|: )0\\.[2-5]");
-        assertThat(log.getOut().lines()).filteredOn(line -> line.contains("WARN") && line.contains("repeat"))
-                .singleElement().asString().contains("a retry can repeat an effect", "nebis.idempotent.defaults=0.7");
     }
 
     @Test
     void withoutTheAnnotationNothingIsProbed() {
         application.run(context -> {
             assertThat(context).doesNotHaveBean(CrashTest.class).doesNotHaveBean(CrashHooks.class);
-            assertThat(context.getBean(DataSource.class)).isExactlyInstanceOf(HikariDataSource.class);
+            assertThat(context).doesNotHaveBean(BeanProbes.class).doesNotHaveBean(Probes.class);
         });
     }
 

@@ -40,7 +40,7 @@ class Shop {
         return new SpringApplicationBuilder(Shop.class).web(WebApplicationType.NONE).bannerMode(Banner.Mode.OFF)
                 .registerShutdownHook(false)
                 .properties("logging.level.root=off", "spring.flyway.enabled=false", "spring.liquibase.enabled=false",
-                        "spring.datasource.url=jdbc:h2:mem:" + UUID.randomUUID(), NEBIS + "defaults=0.7",
+                        "spring.datasource.url=jdbc:h2:mem:" + UUID.randomUUID(),
                         NEBIS + "failure-expression=none", NEBIS + "lock-expire-millis=60s",
                         NEBIS + "budget-millis=20s", NEBIS + "limits.start-timeout-millis=60s")
                 .properties(properties);

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import javax.sql.DataSource;
 import org.apache.dubbo.config.ApplicationConfig;
 import org.apache.dubbo.config.ReferenceConfig;
 import org.apache.dubbo.rpc.model.ApplicationModel;
@@ -25,7 +26,9 @@ import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.context.annotation.ImportCandidates;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Import;
+import org.springframework.core.io.ClassPathResource;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;
 
 /** Starts applications that have only the frameworks which they name. */
 final class Apps {
@@ -64,6 +67,13 @@ final class Apps {
         return new SpringApplicationBuilder(Defaults.class).sources(beans.toArray(Class<?>[]::new))
                 .web(WebApplicationType.NONE).bannerMode(Banner.Mode.OFF).registerShutdownHook(false)
                 .run(all.values().toArray(String[]::new));
+    }
+
+    /** Creates the tables, and inserts the rows that an earlier release has stored. */
+    static void loadRecords(String dump) {
+        try (ConfigurableApplicationContext app = start(List.of(), List.of())) {
+            new ResourceDatabasePopulator(new ClassPathResource(dump)).execute(app.getBean(DataSource.class));
+        }
     }
 
     /** The socket stays bound, so that only a server which asks for this port can get it. */

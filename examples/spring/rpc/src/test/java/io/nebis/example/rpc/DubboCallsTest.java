@@ -146,6 +146,7 @@ class DubboCallsTest {
 
     @BeforeAll
     static void start(CapturedOutput output) {
+        Apps.loadRecords("record-of-a-line.sql");
         int port = Apps.freePort();
         app = Apps.start(List.of(Apps.DUBBO), List.of(Services.class, Checkout.class), "dubbo.protocol.port=" + port,
                 "spring.main.web-application-type=servlet", "server.port=0");

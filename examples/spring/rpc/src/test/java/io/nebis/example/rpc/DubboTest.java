@@ -3,12 +3,10 @@ package io.nebis.example.rpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import io.nebis.example.rpc.stock.StockApi;
 import io.nebis.example.rpc.stock.StockService;
-import io.nebis.jni.NativeEngine;
 import io.nebis.spring.Idempotent;
 import io.nebis.spring.test.AutoConfigureCrashTest;
 import io.nebis.spring.test.CrashReport;
@@ -122,31 +120,20 @@ class DubboTest {
     }
 
     @Test
-    void aRetryThatCrossesAChangeOfDefaultsRunsOnce() {
-        List<Class<?>> beans = List.of(Exported.class, ByContent.class);
-        String olderUrl = provide("dubbo", beans, "nebis.idempotent.defaults=0.6");
-        StockApi older = consumer(olderUrl);
-        StockApi newer = consumer(provide("dubbo", beans));
+    void aRetryFindsOrReservesTheKeyThatAllTenantsShared() {
+        Apps.loadRecords("records-of-dubbo.sql");
+        StockApi stock = consumer(provide("dubbo", List.of(Exported.class, ByContent.class),
+                "nebis.idempotent.service=upgraded"));
+        ConfigurableApplicationContext app = providers.get(0);
 
-        String first = deductFor("a", older, order);
-        assertThatThrownBy(() -> deductFor("b", older, order)).hasMessageContaining("other-credential");
-        assertThat(deductFor("a", newer, order)).isEqualTo(first);
-        assertThatThrownBy(() -> deductFor("b", newer, order)).hasMessageContaining("other-credential");
+        assertThat(deductFor("a", stock, "of-a-tenant")).isEqualTo("95206da2-15ad-4619-8b45-5806f5ffb57d");
+        assertThatThrownBy(() -> deductFor("b", stock, "of-a-tenant")).hasMessageContaining("other-credential");
+        assertThatThrownBy(() -> deductFor("a", stock, "of-nobody")).hasMessageContaining("other-credential");
+        assertThat(List.of(Apps.effects(app, "of-a-tenant"), Apps.effects(app, "of-nobody"))).containsOnly(0L);
 
-        deductFor("a", newer, order + "-new");
-        // The older instance finds its key reserved, and waits until the consumer's timeout.
-        StockApi impatient = Apps.consumer(consumers, StockApi.class, olderUrl, Duration.ofSeconds(2), 0);
-        catchThrowable(() -> deductFor("a", impatient, order + "-new"));
-        await().atMost(Apps.PATIENCE).untilAsserted(() -> assertThat(providers.get(0).getBean(NativeEngine.class)
-                .metrics()).containsPattern("operation=\"dubbo\",outcome=\"unavailable\"} [1-9]"));
-        assertThat(Apps.effects(providers.get(0), order + "-new")).isOne();
-
-        // A call without a sender is stored as release 0.6.0 stored every Dubbo call.
-        providers.get(0).getBean(ByContent.class).deduct(order + "-old", 1, 1);
-        for (StockApi stock : List.of(older, newer)) {
-            assertThatThrownBy(() -> deductFor("a", stock, order + "-old")).hasMessageContaining("other-credential");
-        }
-        assertThat(Apps.effects(providers.get(0), order + "-old")).isOne();
+        deductFor("a", stock, order);
+        assertThat(Apps.number(app, "SELECT ascii(request_hash) FROM idempotent_record WHERE trace_id = ?",
+                "||dubbo@upgraded|" + order)).as("a hash scheme that an older instance waits for").isEqualTo(255);
     }
 
     @Test

@@ -145,10 +145,8 @@ class OtherEntryPointsTest {
     @ParameterizedTest
     @CsvSource({"WithoutKey, must name its key", "ByGeneratedId, generates the header 'id'", "OnAction, useTCCFence",
                 "Generated, a .proto file"})
-    void anUnsafeMethodStopsTheStartOrWarns(String name, String remedy, CapturedOutput log) throws Exception {
+    void anUnsafeMethodStopsTheStart(String name, String remedy) throws Exception {
         List<Class<?>> beans = List.of(Class.forName(getClass().getName() + "$" + name));
-        Apps.start(List.of(), beans, "nebis.idempotent.defaults=0.6").close();
-        await().atMost(Apps.PATIENCE).untilAsserted(() -> assertThat(log).contains(remedy));
         assertThatThrownBy(() -> Apps.start(List.of(), beans, "logging.level.root=off"))
                 .hasStackTraceContaining(remedy);
     }

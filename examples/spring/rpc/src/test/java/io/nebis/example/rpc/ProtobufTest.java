@@ -17,27 +17,27 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.springframework.jdbc.core.JdbcTemplate;
 
 /** Equal messages are the same request, also for records that have the hash of their bytes. */
 @Tag("rpc")
 class ProtobufTest {
+    private static final Map<String, String> OLD_REPLIES = Map.of("Content", "f565d49e-6b0a-4d7b-aea5-b2a47410aef6",
+            "Order", "265fad28-8010-418f-89f0-36a06a97e3d7", "Whole", "02c14bb8-ad8f-4caf-97ac-f46de2348724");
     private static GrpcServer server;
-    /** Hashes as release 0.7.0 does. */
-    private static GrpcServer pinned;
 
-    private final String order = UUID.randomUUID().toString();
+    private String order = UUID.randomUUID().toString();
 
     @BeforeAll
     static void start() {
-        pinned = new GrpcServer(List.of(), List.of(KeyServices.OverGrpc.class),
-                "nebis.idempotent.request-hash-scheme=4");
-        server = new GrpcServer(List.of(), List.of(KeyServices.OverGrpc.class));
+        Apps.loadRecords("records-of-protobuf.sql");
+        server = new GrpcServer(List.of(), List.of(KeyServices.OverGrpc.class), "nebis.idempotent.service=protobuf",
+                "nebis.idempotent.on-finished=replay", "nebis.idempotent.local-cache-millis=0");
     }
 
     @AfterAll
     static void stop() {
         server.close();
-        pinned.close();
     }
 
     static Stream<MethodDescriptor<Note, Note>> methods() {
@@ -51,33 +51,34 @@ class ProtobufTest {
                 .setPacked(Any.pack(amounts.build())).build();
     }
 
-    private static String send(GrpcServer to, MethodDescriptor<Note, Note> method, Note note) {
-        return to.send(method, note, CallOptions.DEFAULT, Map.of("tenant-id", "a")).outcome();
+    private static String send(MethodDescriptor<Note, Note> method, Note note) {
+        return server.send(method, note, CallOptions.DEFAULT, Map.of("tenant-id", "a")).outcome();
     }
 
     @ParameterizedTest
     @MethodSource("methods")
     void theOrderOfAMapAndNoiseDoNotCountButAValueDoes(MethodDescriptor<Note, Note> method) {
-        String first = send(server, method, note("1", Long.MAX_VALUE, "a", "b"));
+        String first = send(method, note("1", Long.MAX_VALUE, "a", "b"));
         assertThat(first).hasSize(36);
-        assertThat(send(server, method, note("1", Long.MAX_VALUE, "b", "a"))).isEqualTo(first);
-        assertThat(send(server, method, note("2", Long.MAX_VALUE, "a", "b"))).isEqualTo(first);
-        assertThat(send(server, method, note("1", Long.MAX_VALUE - 1, "a", "b"))).isNotEqualTo(first);
+        assertThat(send(method, note("1", Long.MAX_VALUE, "b", "a"))).isEqualTo(first);
+        assertThat(send(method, note("2", Long.MAX_VALUE, "a", "b"))).isEqualTo(first);
+        assertThat(send(method, note("1", Long.MAX_VALUE - 1, "a", "b"))).isNotEqualTo(first);
     }
 
     @ParameterizedTest
     @MethodSource("methods")
-    void aRetryThatCrossesTheUpgradeIsReplayed(MethodDescriptor<Note, Note> method) {
-        String first = send(pinned, method, note("1", 5, "a", "b"));
-        assertThat(first).hasSize(36);
-        assertThat(send(server, method, note("1", 5, "a", "b"))).isEqualTo(first);
-        assertThat(send(pinned, method, note("1", 5, "b", "a"))).as("the earlier rule").isNotEqualTo(first);
-    }
+    void aRetryFindsTheOldRecordAndANewRequestTakesItsKeys(MethodDescriptor<Note, Note> method) {
+        order = "old";
+        String oldReply = OLD_REPLIES.get(method.getBareMethodName());
+        assertThat(send(method, note("1", 5, "a", "b"))).isEqualTo(oldReply);
 
-    @ParameterizedTest
-    @MethodSource("methods")
-    void anInstanceWithTheEarlierHashDoesNotRunANewRecordAgain(MethodDescriptor<Note, Note> method) {
-        String first = send(server, method, note("1", 5, "a"));
-        assertThat(send(pinned, method, note("1", 5, "a"))).isIn(first, "UNAVAILABLE unavailable");
+        JdbcTemplate jdbc = server.app.getBean(JdbcTemplate.class);
+        String operation = "grpc" + method.getBareMethodName() + "@protobuf";
+        String keys = "SELECT hex(trace_id) FROM idempotent_record WHERE biz_type = ?";
+        List<String> oldKeys = jdbc.queryForList(keys + " AND instance = 'old'", String.class, operation);
+        jdbc.update("UPDATE idempotent_record SET trace_id = concat(trace_id, '-moved') WHERE biz_type = ?", operation);
+        assertThat(send(method, note("1", 5, "a", "b"))).hasSize(36).isNotEqualTo(oldReply);
+        assertThat(jdbc.queryForList(keys, String.class, operation))
+                .as("the keys at which an older instance would run the retry").containsAll(oldKeys);
     }
 }

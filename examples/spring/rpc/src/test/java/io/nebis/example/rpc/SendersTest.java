@@ -37,9 +37,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("rpc")
 class SendersTest {
     private static final FrameworkModel CONSUMERS = new FrameworkModel();
-    private static final Map<String, GrpcServer> SERVERS = new HashMap<>();
-    private static final Map<String, KeyServices.Keys> SERVICES = new HashMap<>();
     private static final Set<String> OF_HTTP = Set.of("host", "content-length", "content-type", "accept-encoding");
+    private static GrpcServer server;
+    private static KeyServices.Keys keys;
 
     /** {@code problem} is null unless the call has failed. */
     private record Outcome(String text, String problem, boolean replayed) { }
@@ -55,21 +55,18 @@ class SendersTest {
 
     @BeforeAll
     static void start() {
-        Map.of("v3", "0.4", "v4", "0.7").forEach((version, defaults) -> {
-            int port = Apps.freePort();
-            SERVERS.put(version, new GrpcServer(List.of(Apps.DUBBO),
-                    List.of(KeyServices.OverGrpc.class, KeyServices.OverDubbo.class, Exported.class, Logins.class),
-                    "nebis.idempotent.defaults=" + defaults, "nebis.idempotent.service=senders-" + version,
-                    "dubbo.protocol.port=" + port, "logging.level.io.nebis=error"));
-            SERVICES.put(version, Apps.consumer(CONSUMERS, KeyServices.Keys.class,
-                    "dubbo://" + Apps.LOOPBACK + ":" + port, Apps.PATIENCE, 0));
-        });
+        int port = Apps.freePort();
+        server = new GrpcServer(List.of(Apps.DUBBO),
+                List.of(KeyServices.OverGrpc.class, KeyServices.OverDubbo.class, Exported.class, Logins.class),
+                "nebis.idempotent.service=senders", "dubbo.protocol.port=" + port, "logging.level.io.nebis=error");
+        keys = Apps.consumer(CONSUMERS, KeyServices.Keys.class, "dubbo://" + Apps.LOOPBACK + ":" + port, Apps.PATIENCE,
+                0);
     }
 
     @AfterAll
     static void stop() {
         CONSUMERS.destroy();
-        SERVERS.values().forEach(GrpcServer::close);
+        server.close();
     }
 
     @ParameterizedTest
@@ -92,15 +89,15 @@ class SendersTest {
     }
 
     private static void forward(HttpExchange exchange, boolean overGrpc) throws IOException {
-        String[] path = exchange.getRequestURI().getPath().split("/");
-        String route = Map.of("public", "shared", "known", "keyed").getOrDefault(path[2], path[2]);
+        String path = exchange.getRequestURI().getPath().substring(1);
+        String route = Map.of("public", "shared", "known", "keyed").getOrDefault(path, path);
         JsonNode body = new ObjectMapper().readTree(exchange.getRequestBody());
         Map<String, String> headers = new HashMap<>();
         exchange.getRequestHeaders().forEach((name, values) -> headers.put(name.toLowerCase(Locale.ROOT),
                 values.get(0)));
         headers.keySet().removeAll(OF_HTTP);
         Note note = Note.newBuilder().setOrder(body.get("order").asText()).setText(body.get("note").asText()).build();
-        Outcome outcome = overGrpc ? callGrpc(path[1], route, note, headers) : callDubbo(path[1], route, note, headers);
+        Outcome outcome = overGrpc ? callGrpc(route, note, headers) : callDubbo(route, note, headers);
         if (outcome.replayed()) {
             exchange.getResponseHeaders().set("Idempotency-Replayed", "true");
         }
@@ -114,8 +111,8 @@ class SendersTest {
         }
     }
 
-    private static Outcome callGrpc(String version, String route, Note note, Map<String, String> headers) {
-        GrpcServer.Sent sent = SERVERS.get(version).send(Map.of("content", KeysGrpc.getContentMethod(),
+    private static Outcome callGrpc(String route, Note note, Map<String, String> headers) {
+        GrpcServer.Sent sent = server.send(Map.of("content", KeysGrpc.getContentMethod(),
                 "shared", KeysGrpc.getSharedMethod(), "order", KeysGrpc.getOrderMethod(),
                 "keyed", KeysGrpc.getKeyedMethod()).get(route), note, CallOptions.DEFAULT, headers);
         Throwable failure = catchThrowable(() -> sent.reply().get());
@@ -123,8 +120,7 @@ class SendersTest {
                 : new Outcome(failure.getMessage(), "urn:nebis:problem:" + sent.trailer("idempotency-status"), false);
     }
 
-    private static Outcome callDubbo(String version, String route, Note note, Map<String, String> headers) {
-        KeyServices.Keys keys = SERVICES.get(version);
+    private static Outcome callDubbo(String route, Note note, Map<String, String> headers) {
         headers.forEach(RpcContext.getClientAttachment()::setAttachment);
         try {
             String text = switch (route) {
