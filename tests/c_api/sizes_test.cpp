@@ -37,7 +37,8 @@ TEST(CSizes, a_size_that_no_header_has_is_refused) {
     for (const std::size_t size : {std::size_t{0}, offsetof(nebis_request, arguments), SIZE_MAX}) {
         nebis_request request = request_for("1");
         request.size = size;
-        EXPECT_EQ(error_of([&] { begin(program.add(), request); }), "nebis_begin: set request.size to its sizeof");
+        EXPECT_EQ(error_of([&] { begin(program.add(), request); }),
+                  "nebis_begin: set request.size to its sizeof, and compile with the header of API version 7 or later");
     }
 }
 

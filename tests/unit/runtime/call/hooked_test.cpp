@@ -267,11 +267,16 @@ struct HookedCrash : testing::Test {
         "nebis: {idempotent: {lock-expire-millis: 50, budget-millis: 40, processing-timeout-millis: 1000, "
         "local-cache-millis: 0}}";
 
+    static Operation hooked_order(const Engine& engine, const std::shared_ptr<Coordinator>& hooks) {
+        Policy policy = policy_of("order");
+        policy.mode = Mode::hooked;
+        policy.transaction_hooks = hooks;
+        return engine.operation(policy).value();
+    }
     /// Leaves a PROCESSING row as a crash would, with that outcome_ref and response.
     void crash(const std::string& reference, bool with_response) {
         Engine engine = engine_on(store, quick);
-        Policy policy = policy_of("order");
-        const Operation order = engine.operation(policy).value();
+        const Operation order = hooked_order(engine, std::make_shared<Coordinator>());
         std::string trace_id;
         RequestHash hash;
         engine.run(order, request_with("k"), Handler([&](const Request&, Execution& execution) -> Response {
@@ -314,10 +319,7 @@ struct HookedCrash : testing::Test {
     RecordStatus recovered() {
         clock.advance(std::chrono::seconds(2));  // past the processing time-out
         Engine engine = engine_on(store, quick);
-        Policy policy = policy_of("order");
-        policy.mode = Mode::hooked;
-        policy.transaction_hooks = coordinator;
-        const Operation order = engine.operation(policy).value();
+        const Operation order = hooked_order(engine, coordinator);
         for (const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(10);
              std::chrono::steady_clock::now() < end;) {
             if (engine.recover_now().value() > 0) break;

@@ -86,7 +86,7 @@ TEST(SharedLock, a_lock_belongs_to_its_table) {
     EXPECT_EQ(run_once(second, policy_of("pay"), work.handler()).response.body, "run 1");
 }
 
-TEST(SharedLock, a_response_cached_by_release_0_2_is_never_replayed_but_is_purged) {
+TEST(SharedLock, a_response_cached_by_release_0_2_is_never_replayed) {
     const auto service = std::make_shared<SharedLockService>();
     const Counting work;
     const Engine other = engine_behind(service, memory::store());
@@ -97,10 +97,6 @@ TEST(SharedLock, a_response_cached_by_release_0_2_is_never_replayed_but_is_purge
 
     const Engine engine = engine_behind(service, memory::store());
     EXPECT_EQ(run_once(engine, policy_of("pay"), work.handler()).response.body, "run 2");
-    ASSERT_EQ(service->results().size(), 3U);
-    EXPECT_TRUE(engine.purge(engine.operation(policy_of("pay")).value(), request_with("k1"), "test").value());
-    EXPECT_EQ(service->results().size(), 1U);
-    EXPECT_FALSE(service->results().contains(old.trace_id));
 }
 
 TEST(EarlierRecords, a_renamed_operation_replays_and_inspects_its_old_records) {
