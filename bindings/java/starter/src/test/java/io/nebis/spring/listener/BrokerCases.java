@@ -292,7 +292,8 @@ abstract class BrokerCases {
         new JdbcTemplate(database).execute("CREATE TABLE " + table + " (id INT)");
         try (var context = start(plainApplication().initializers(starting -> ((GenericApplicationContext) starting)
                         .registerBean(DataSource.class, () -> database)),
-                "nebis.idempotent.effects=database", "nebis.connections=native",
+                "nebis.idempotent.effects=database", "nebis.idempotent.failure-expression=none",
+                "nebis.connections=native",
                 "nebis.idempotent.datasources.primary.url=" + recordsUrl())) {
             JdbcTemplate jdbc = new JdbcTemplate(context.getBean(DataSource.class));
             effects.nextRun.put("slow", () -> {
