@@ -129,6 +129,8 @@ std::shared_ptr<const identify::RequestForms> forms_of(const nebis_request& from
     if (from.received == nullptr && !has_flags && from.field_count == 0 && !key_changed) return nullptr;
     auto forms = std::make_shared<identify::RequestForms>();
     if (from.received != nullptr) forms->received.emplace(content_of(*from.received)).headers = headers;
+    if (from.received != nullptr && from.received->received != nullptr && (from.flags & NEBIS_SPRING_KEYS) != 0)
+        forms->previous_received.emplace(content_of(*from.received->received)).headers = headers;
     if ((from.flags & NEBIS_CALLER_CHANGED) != 0)
         forms->previous_caller = {std::string(view(from.previous_principal)), std::string(view(from.previous_tenant))};
     if (key_changed) forms->previous_key = Header{std::string(own_key_header), std::string(view(from.previous_key))};

@@ -56,6 +56,8 @@ struct RequestForms {
     /// The request from which a framework made the arguments. It is hashed in their place. Key rules still read the
     /// arguments, and records of earlier schemes are compared with them.
     std::optional<Request> received = {};
+    /// `received` as an earlier release of the binding made it, if that differs.
+    std::optional<Request> previous_received = {};
     /// Release 0.7.0 hashed the arguments themselves. That is so for protobuf messages in Java.
     bool received_is_new = false;
     /// The caller as an earlier release of the binding named it, if that differs.

@@ -87,7 +87,7 @@ JNIEXPORT jboolean Java_io_nebis_jni_Native_reviewCopy(JNIEnv* env, jclass, jlon
 JNIEXPORT jlong Java_io_nebis_jni_Native_admit(JNIEnv* env, jclass, jlong consumer, jbyteArray packed) {
     return guarded(env, [&] {
         Reader in(env, packed);
-        nebis_request received{};
+        ReceivedForms received{};
         const nebis_request request = read_request(in, received);
         nebis_delivery* delivery = nullptr;
         check(env, nebis_admit(from_handle<nebis_consumer>(consumer), &request, &delivery));

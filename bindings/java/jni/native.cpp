@@ -6,6 +6,7 @@
 #include "upcall.hpp"
 
 #include <memory>
+#include <utility>
 
 namespace nebis::jni {
 namespace {
@@ -29,7 +30,7 @@ nebis_status timeout_is_ok(nebis_status status) { return status == NEBIS_TIMEOUT
 
 }  // namespace
 
-nebis_request read_request(Reader& in, nebis_request& received) {
+nebis_request read_request(Reader& in, ReceivedForms& received) {
     nebis_request request{};
     request.size = sizeof request;
     request.message = in.message();
@@ -53,13 +54,15 @@ nebis_request read_request(Reader& in, nebis_request& received) {
     request.step_arguments = in.bytes();
     request.saved_arguments = in.bytes();
     request.previous_key = in.bytes();
-    if (in.number() == 0) return request;
-    received.size = sizeof received;
-    for (nebis_bytes* part :
-         {&received.method, &received.path, &received.query, &received.content_type, &received.body})
-        *part = in.bytes();
-    received.arguments = static_cast<int>(in.number());
-    request.received = &received;
+    nebis_request* last = &request;
+    for (nebis_request& form : received) {
+        if (in.number() == 0) break;
+        form.size = sizeof form;
+        for (nebis_bytes* part : {&form.method, &form.path, &form.query, &form.content_type, &form.body})
+            *part = in.bytes();
+        form.arguments = static_cast<int>(in.number());
+        std::exchange(last, &form)->received = &form;
+    }
     return request;
 }
 
@@ -286,7 +289,7 @@ JNIEXPORT jbyteArray Java_io_nebis_jni_Native_argumentNoise(JNIEnv* env, jclass,
 JNIEXPORT jlong Java_io_nebis_jni_Native_begin(JNIEnv* env, jclass, jlong operation, jbyteArray packed) {
     return guarded(env, [&] {
         Reader in(env, packed);
-        nebis_request received{};
+        ReceivedForms received{};
         const nebis_request request = read_request(in, received);
         nebis_call* call = nullptr;
         check(env, nebis_begin(as_operation(operation), &request, &call));
@@ -297,7 +300,7 @@ JNIEXPORT jlong Java_io_nebis_jni_Native_begin(JNIEnv* env, jclass, jlong operat
 JNIEXPORT jboolean Java_io_nebis_jni_Native_isRepeat(JNIEnv* env, jclass, jlong operation, jbyteArray packed) {
     return guarded(env, [&]() -> jboolean {
         Reader in(env, packed);
-        nebis_request received{};
+        ReceivedForms received{};
         const nebis_request request = read_request(in, received);
         int repeat = 0;
         check(env, nebis_is_repeat(as_operation(operation), &request, &repeat));
@@ -308,7 +311,7 @@ JNIEXPORT jboolean Java_io_nebis_jni_Native_isRepeat(JNIEnv* env, jclass, jlong 
 JNIEXPORT jbyteArray Java_io_nebis_jni_Native_replayPrepared(JNIEnv* env, jclass, jlong operation, jbyteArray packed) {
     return guarded(env, [&]() -> jbyteArray {
         Reader in(env, packed);
-        nebis_request received{};
+        ReceivedForms received{};
         const nebis_request request = read_request(in, received);
         nebis_call* call = nullptr;
         nebis_bytes transaction{};
@@ -320,7 +323,7 @@ JNIEXPORT jbyteArray Java_io_nebis_jni_Native_replayPrepared(JNIEnv* env, jclass
 JNIEXPORT jlong Java_io_nebis_jni_Native_noteRequest(JNIEnv* env, jclass, jlong operation, jbyteArray packed) {
     return guarded(env, [&] {
         Reader in(env, packed);
-        nebis_request received{};
+        ReceivedForms received{};
         const nebis_request request = read_request(in, received);
         std::uint64_t series = 0;
         check(env, nebis_note_request(as_operation(operation), &request, &series));
@@ -501,7 +504,7 @@ JNIEXPORT jlong Java_io_nebis_jni_Native_beginAsync(JNIEnv* env, jclass, jlong o
                                                     jlong queue, jlong id) {
     return guarded(env, [&] {
         Reader in(env, packed);
-        nebis_request received{};
+        ReceivedForms received{};
         const nebis_request request = read_request(in, received);
         nebis_call* call = nullptr;
         check(env, nebis_begin_async(as_operation(operation), &request, as_queue(queue), as_context(id), &call));

@@ -3,6 +3,7 @@
 
 #include "packing.hpp"
 
+#include <array>
 #include <memory>
 
 /// What the files with native methods share.
@@ -55,8 +56,11 @@ jbyteArray returned_text(JNIEnv* env, const Function& function) {
     });
 }
 
+/// The received form of a request, and the one that it has replaced.
+using ReceivedForms = std::array<nebis_request, 2>;
+
 /// The request may point to `received`.
-nebis_request read_request(Reader& in, nebis_request& received);
+nebis_request read_request(Reader& in, ReceivedForms& received);
 nebis_result read_result(Reader& in);
 
 }  // namespace nebis::jni

@@ -103,12 +103,17 @@ std::vector<PreviousKey> previous_keys_of_visitor(const OperationState& operatio
     return keys;
 }
 
+bool has_changed_form(const Request& request) {
+    return request.forms && (request.forms->received_is_new || request.forms->previous_received);
+}
+
 /// The request with the key and the content that an earlier release of the binding gave it.
 Request with_earlier_forms(Request request) {
     auto forms = std::make_shared<identify::RequestForms>(*request.forms);
     if (const auto key = std::exchange(forms->previous_key, std::nullopt))
         std::ranges::replace_if(
             request.headers, [&](const Header& header) { return header.name == key->name; }, *key);
+    if (forms->previous_received) forms->received = std::exchange(forms->previous_received, std::nullopt);
     if (std::exchange(forms->received_is_new, false)) forms->received.reset();
     request.forms = std::move(forms);
     return request;
@@ -118,8 +123,7 @@ Request with_earlier_forms(Request request) {
 std::optional<Request> with_retired_key(const OperationState& operation, const Request& request,
                                         const identify::Identity& current) {
     const bool has_previous_key = request.forms && request.forms->previous_key;
-    if (request.forms && request.forms->received_is_new &&
-        (has_previous_key || current.source == KeyRule::Kind::all_parameters))
+    if (has_changed_form(request) && (has_previous_key || current.source == KeyRule::Kind::all_parameters))
         return with_earlier_forms(request);
     if (request.sender && request.sender->service_call) {
         const std::string& tenant = request.sender->service_call->tenant_without_accounts;
@@ -160,9 +164,13 @@ std::vector<PreviousKey> previous_keys_of_changed_key(const OperationState& oper
     identify::Identification identification(operation.identifier, older);
     auto identity = identification.key();
     if (!identity || !identity->keyed) return keys;
-    for (PreviousKey& earlier : previous_keys_of(operation, older, identification, *identity))
-        keys.push_back(std::move(earlier));
-    if (identity->trace_id != current.trace_id) keys.push_back({.identity = *std::move(identity), .is_retired = true});
+    std::vector<PreviousKey> old_keys = previous_keys_of(operation, older, identification, *identity);
+    if (identity->trace_id != current.trace_id)
+        old_keys.push_back({.identity = *std::move(identity), .is_retired = true});
+    for (PreviousKey& old : old_keys) {
+        old.is_of_previous_received = request.forms && request.forms->previous_received;
+        keys.push_back(std::move(old));
+    }
     return keys;
 }
 
@@ -171,7 +179,7 @@ std::vector<PreviousKey> keys_of_earlier_releases(const OperationState& operatio
                                                   const identify::Identity& current) {
     const bool checks = uses_earlier_forms(operation, request);
     if (!checks && !operation.uses_old_keys()) return {};
-    if (!identify::visitor_of(request).empty() && !(request.forms && request.forms->received_is_new))
+    if (!identify::visitor_of(request).empty() && !has_changed_form(request))
         return previous_keys_of_visitor(operation, request, current);
     if (const auto older = checks ? with_retired_key(operation, request, current) : std::nullopt)
         return previous_keys_of_changed_key(operation, request, *older, current);
@@ -198,6 +206,8 @@ bool PreviousKey::is_blocked_by(const Record& record) const noexcept {
 
 std::optional<RequestHash> PreviousKey::hash_for(const OperationState& operation, const Request& request,
                                                  const Record& record) const {
+    if (is_of_previous_received && request.forms->previous_received)
+        return hash_for(operation, with_earlier_forms(request), record);
     const bool expired = is_final(record.status) && record.expire_time <= record.now;
     if (is_adopted || (is_only_read && expired)) return std::nullopt;
     if (is_retired) {

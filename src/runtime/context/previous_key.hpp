@@ -19,6 +19,7 @@ struct PreviousKey {
     bool is_adopted = false;    ///< the public key, which rows from an adopted table have; see `is_blocked_by`
     bool is_inherited = false;  ///< see `identify::Sender::inherited_headers`
     bool is_only_read = false;  ///< it is not reserved, although it has no `name`
+    bool is_of_previous_received = false;  ///< its record has the hash of `RequestForms::previous_received`
 
     /// True if `record` is an adopted row that may have had the request's effect. Nothing says whose it is.
     bool is_blocked_by(const Record& record) const noexcept;

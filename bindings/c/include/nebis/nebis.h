@@ -149,7 +149,7 @@ enum {
     /// An earlier release of your program did not set `received`. Its records still answer.
     NEBIS_RECEIVED_IS_NEW = 16,
     /// For the Spring starter: the earlier keys, callers and forms are those of earlier releases of Nebis. They end by
-    /// themselves, and `check-previous-keys` does not govern them.
+    /// themselves, and `check-previous-keys` does not govern them. `received->received` may be an earlier form.
     NEBIS_SPRING_KEYS = 32
 };
 

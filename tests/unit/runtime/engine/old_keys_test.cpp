@@ -229,6 +229,25 @@ TEST_F(OldKeys, an_operation_that_has_had_only_the_current_rules_reads_them_but_
     EXPECT_EQ(run(instance, as_received(2)).response.body, "run 3");
 }
 
+TEST_F(OldKeys, the_key_of_a_body_before_its_decryption_is_read_and_reserved) {
+    const auto decrypted = [](int cart) {
+        Request request = as_received(cart);
+        auto forms = std::make_shared<identify::RequestForms>(*request.forms);
+        forms->previous_received = forms->received;
+        forms->received->body = "in clear";
+        request.forms = forms;
+        return request;
+    };
+    policy.has_request_forms = true;
+    run_earlier_release({as_received(1)});
+    const Instance instance = start();
+    EXPECT_EQ(run(instance, decrypted(1)).response.body, "run 1");
+    EXPECT_EQ(run(instance, decrypted(2)).outcome, Outcome::fresh);
+    EXPECT_EQ(run(instance, decrypted(2)).response.body, "run 2");
+    EXPECT_EQ(run(instance, as_received(2)).outcome, Outcome::unavailable) << "the retry on an old instance";
+    EXPECT_EQ(work.count(), 2);
+}
+
 class UnboundResponse : public OldKeys {
 protected:
     /// Without a sender, its response is stored as under lower defaults.

@@ -142,6 +142,13 @@ public final class Request {
         return this;
     }
 
+    /** Replaces the received form. The key of the replaced one is an old key. */
+    public Request replaceReceived(Request value) {
+        value.received = received;
+        received = value;
+        return this;
+    }
+
     /** Sets the form of the arguments that is hashed. Release 0.7.0 hashed those of {@link #arguments}. */
     public Request canonicalArguments(byte[] json) {
         flags |= RECEIVED_IS_NEW;
@@ -267,9 +274,9 @@ public final class Request {
                 .bytes(body).headers(headers).text(principal).text(tenant).text(requestId).flag(arguments)
                 .text(previousPrincipal).text(previousTenant).number(flags).headers(fields).number(parentHandle)
                 .text(item).text(stepArguments).bytes(savedArguments).text(previousKey).flag(received != null);
-        if (received != null) {
-            out.text(received.method).text(received.path).text(received.query).text(received.contentType)
-                    .bytes(received.body).flag(received.arguments);
+        for (Request form = received; form != null; form = form.received) {
+            out.text(form.method).text(form.path).text(form.query).text(form.contentType).bytes(form.body)
+                    .flag(form.arguments).flag(form.received != null);
         }
         return out.array();
     }

@@ -273,7 +273,7 @@ final class RequestBuilder {
             }
         });
         if (afterAdvice != null && !wasRecordedAsSent(request)) {
-            request.received(afterAdvice, input.loadsArguments());
+            request.replaceReceived(afterAdvice);
         }
         return new Built(request, keyIsContent, keyInHeader || bare && !keyIsContent, visitor);
     }
