@@ -125,8 +125,11 @@ Request content_of(const nebis_request& from) {
 
 std::shared_ptr<const identify::RequestForms> forms_of(const nebis_request& from, const std::vector<Header>& headers) {
     const bool key_changed = !view(from.key).empty() && !view(from.previous_key).empty();
-    const bool has_flags = (from.flags & ~std::uint64_t{NEBIS_SPRING_KEYS}) != 0;
-    if (from.received == nullptr && !has_flags && from.field_count == 0 && !key_changed) return nullptr;
+    const bool had_other_key = key_changed || from.received != nullptr ||
+                               (from.flags & (NEBIS_CALLER_CHANGED | NEBIS_HEADERS_ARE_NEW)) != 0 ||
+                               (from.message != nullptr && (from.message->flags & NEBIS_ID_IS_KEY) != 0);
+    if (!had_other_key && (from.flags & ~std::uint64_t{NEBIS_SPRING_KEYS}) == 0 && from.field_count == 0)
+        return nullptr;
     auto forms = std::make_shared<identify::RequestForms>();
     if (from.received != nullptr) forms->received.emplace(content_of(*from.received)).headers = headers;
     if (from.received != nullptr && from.received->received != nullptr && (from.flags & NEBIS_SPRING_KEYS) != 0)
@@ -134,9 +137,7 @@ std::shared_ptr<const identify::RequestForms> forms_of(const nebis_request& from
     if ((from.flags & NEBIS_CALLER_CHANGED) != 0)
         forms->previous_caller = {std::string(view(from.previous_principal)), std::string(view(from.previous_tenant))};
     if (key_changed) forms->previous_key = Header{std::string(own_key_header), std::string(view(from.previous_key))};
-    const bool names_earlier_key =
-        key_changed || forms->received || forms->previous_caller || (from.flags & NEBIS_HEADERS_ARE_NEW) != 0;
-    forms->are_of_program = names_earlier_key && (from.flags & NEBIS_SPRING_KEYS) == 0;
+    forms->are_of_program = had_other_key && (from.flags & NEBIS_SPRING_KEYS) == 0;
     forms->arguments_vary = (from.flags & NEBIS_ARGUMENTS_VARY) != 0;
     forms->received_is_new = from.received != nullptr && (from.flags & NEBIS_RECEIVED_IS_NEW) != 0;
     forms->marks_writes = (from.flags & NEBIS_MARKS_WRITES) != 0;

@@ -36,8 +36,8 @@ std::vector<DriverKey> keys() {
     all.push_back(
         driver::driver_key("skip-atomic", DriverKey::Kind::flag, "false",
                            "The requests that `cache-only` describes do not use Redis at all. Nor does a Spring method "
-                           "above a transactional service. The Spring starter "
-                           "turns it on if it finds Redis by itself and `cache-only` is not set."));
+                           "above a transactional service. The Spring starter turns it on if it finds Redis by itself "
+                           "and `cache-only` is not set."));
     all.push_back(driver::driver_key(
         "wake", DriverKey::Kind::flag, "true",
         "Notify waiting duplicates in other processes when an attempt ends. With `false` they poll the store."));

@@ -148,8 +148,8 @@ std::vector<Row> upkeep_rows() {
          .max = 64,
          .check = check_time_zone,
          .about = "The time zone of `scheduler-cron`: `local`, `UTC`, or an offset such as `\"+08:00\"`. `local` is "
-                  "the zone in the variable `TZ` or in /etc/localtime. "
-                  "Instances that share a store may use different zones."},
+                  "the zone in the variable `TZ` or in /etc/localtime. Instances that share a store may use "
+                  "different zones."},
         {.path = "processing-timeout-millis",
          .field = [](T& t) -> Field { return &t.settings.scheduler.processing_timeout; },
          .kind = Kind::millis,
