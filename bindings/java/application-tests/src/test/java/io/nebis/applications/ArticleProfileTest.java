@@ -87,7 +87,7 @@ class ArticleProfileTest {
     }
 
     static class ChineseName {
-        @Idempotent(bizType = "下单")
+        @Idempotent(bizType = "下单", effects = "external")
         public void place(String order) { }
     }
 

@@ -83,8 +83,8 @@ record Shop(ConfigurableApplicationContext context) implements AutoCloseable {
     static Shop start(SpringApplicationBuilder application, String... properties) {
         return new Shop(application.sources(Starter.class, Orders.class).bannerMode(Banner.Mode.OFF)
                 .registerShutdownHook(false)
-                .properties("nebis.connections=application", "nebis.idempotent.failure-expression=none", "name=" + unique(),
-                        "nebis.idempotent.effects=database",
+                .properties("nebis.connections=application", "name=" + unique(),
+                        "nebis.idempotent.effects=database", "nebis.idempotent.failure-expression=none",
                         "nebis.idempotent.datasources.primary.create-schema=true", "nebis.idempotent.scope=public",
                         "nebis.idempotent.table-name=${name}", "nebis.idempotent.service=${name}",
                         "nebis.idempotent.lock.driver=none", "nebis.idempotent.limits.start-timeout-millis=60s",
