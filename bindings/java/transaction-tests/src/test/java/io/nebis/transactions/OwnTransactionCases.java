@@ -234,10 +234,12 @@ abstract class OwnTransactionCases extends Fixture {
     }
 
     @Test
-    void explicitExecuteModeHoldsARollbackAsUnknown() throws Exception {
+    void explicitExecuteModeReplaysTheValueOfARollback() throws Exception {
         rollBackNextRunSilently();
-        assertThat(payments.execute(key)).isEqualTo("declined");
-        assertStored(0, Status.UNKNOWN);
+        for (int call = 0; call < 2; call++) {
+            assertThat(payments.execute(key)).isEqualTo("declined");
+            assertStored(0, Status.SUCCESS);
+        }
     }
 
     @Test
