@@ -69,9 +69,8 @@ void print(const std::vector<Finding>& findings, bool json) {
 }
 
 ExitCode selftest(SelftestFlags flags) {
-    // These settings would hide the store from the checks, reserve further keys, or refuse the sample requests.
-    for (const char* set : {"local-cache-millis=0", "check-previous-keys=false", "quota.new-keys=0"})
-        flags.sets.emplace_back(set);
+    // These settings would hide the store from the checks, or refuse the sample requests.
+    for (const char* set : {"local-cache-millis=0", "quota.new-keys=0"}) flags.sets.emplace_back(set);
     const auto configuration = flags.load_with_store();
     if (!configuration) return report(configuration.error());
     const Drivers drivers = program_drivers();

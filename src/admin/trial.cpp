@@ -12,6 +12,7 @@ Result<Engine> open_trial_engine(const Configuration& configuration, const Drive
     settings.reporting.admin_tables = false;
     settings.reporting.canary = false;
     settings.key_rule_guard = false;
+    settings.is_trial = true;
     settings.scheduler.enabled = false;
     auto core = runtime::Core::make({.drivers = drivers, .log = [](const std::string&) {}}, std::move(settings));
     if (!core) return std::move(core).error();

@@ -261,6 +261,7 @@ Result<std::shared_ptr<OperationState>> OperationRegistry::build(const config::S
                                            settings->operation);
     if (earlier) earlier->apply(*state, upgrade_warnings);
     if (old_keys) review_old_keys(*state, *old_keys);
+    if (global.is_trial) state->old_keys.set_period({.has_ended = true});
     note_partial_undo(*state);
     advise(global, *state);
     for (const std::string& warning : state->warnings)
