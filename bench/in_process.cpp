@@ -176,7 +176,7 @@ private:
     }
 
     const identify::NoiseFilter noise_ = identify::NoiseFilter::make(identify::default_noise()).value();
-    const identify::HashLimits limits_;
+    const identify::HashLimits limits_{};
 };
 
 }  // namespace

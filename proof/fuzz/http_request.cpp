@@ -47,7 +47,7 @@ void look_at_path(const Request& request) {
 void look_at_answer(const std::vector<Header>& headers) {
     std::vector<std::string> all;
     for (const Header& header : headers) all.push_back(header.name);
-    for (const Header& header : kept_headers(headers, all))
+    for (const Header& header : replayed_headers(headers, all))
         for (const char* never : {"Set-Cookie", "Authorization", "WWW-Authenticate", "Connection", "Content-Length"})
             claim(!same_name(header.name, never), "a credential is never kept");
     const Response response{200, end_to_end(headers), "body", false};

@@ -103,7 +103,7 @@ void add_blocking_routes(const nebis::Engine& engine, const orm::DbClientPtr& db
 void add_routes(const nebis::Engine& engine, auto order, auto pay) {
     const auto user = [](const HttpRequestPtr& in) { return nebis::http::Principal{in->getHeader("X-Login")}; };
     app().registerHandlerViaRegex("/orders.*", protect(engine, shop::by_header("order"), order), {Post});
-    app().registerHandler("/content", protect(engine, shop::by_content, order), {Post});
+    app().registerHandler("/by-id", protect(engine, shop::by_content, order), {Post});
     app().registerHandler("/users", protect(engine, shop::by_header("user"), order, user), {Post});
     shop::add_sender_routes([&](const auto& path, const auto& policy) {
         app().registerHandler(path, protect(engine, policy, by_blocking, user), {Post});

@@ -98,7 +98,7 @@ int main(int, char** argv) {
     httplib::Server server;
     server.set_default_headers({{"X-Preset", "a"}, {"X-Request-Id", "own"}, {"Content-Type", "text/html"}});
     server.Post("/orders.*", protect(engine, shop::by_header("order"), order));
-    server.Post("/content", protect(engine, shop::by_content, [](const auto& in, auto& out) { order(in, out); }));
+    server.Post("/by-id", protect(engine, shop::by_content, [](const auto& in, auto& out) { order(in, out); }));
     const auto user = [](const Request& in) { return in.get_header_value("X-Login"); };
     const auto user_with_response = [user](const Request& in, const Response&) { return user(in); };
     server.Post("/users", protect(engine, shop::by_header("user"), order, user_with_response));

@@ -12,7 +12,7 @@ class RouteCases:
     path_at_shutdown = "/orders"
 
     def by_content(self, **headers):
-        return self.post("/content", body=json.dumps({"id": self.key}), Content_Type="application/json",
+        return self.post("/by-id", body=json.dumps({"id": self.key}), Content_Type="application/json",
                          Idempotency_Key="", **headers)
 
     def upload(self, boundary, text, path="/orders", **headers):
@@ -61,7 +61,7 @@ class RouteCases:
         self.assert_replay(first.result(), self.post())
 
     def test_an_exception_blocks_the_key(self):
-        self.assertEqual(self.post(action="throw").status, 500)
+        self.assertEqual(self.post(action="throw").status, self.status_of_the_exception_handler)
         self.assertIn("outcome-unknown", self.post().body)
 
     def test_a_refusal_is_replayed(self):
@@ -101,7 +101,7 @@ class RouteCases:
         self.assertEqual(self.upload("aa", large + "b").status, 422)
 
     def test_a_key_can_name_a_field_of_an_upload(self):
-        self.assert_replay(*(self.upload(boundary, "one", "/content", Idempotency_Key="") for boundary in ("aa", "bb")))
+        self.assert_replay(*(self.upload(boundary, "one", "/by-id", Idempotency_Key="") for boundary in ("aa", "bb")))
 
     def test_a_stream_reaches_its_caller_and_does_not_run_again(self):
         self.assertEqual(self.post(action="stream").body, "streamed")
@@ -121,8 +121,7 @@ class DrogonCases(RouteCases):
     path_at_shutdown = "/nested"  # it calls a wrapped function after the signal
 
     def test_a_custom_error_status_is_sent_and_rolls_back(self):
-        self.assert_replay(self.post("/pay", "custom"), self.post("/pay"), 460)
-        self.assertEqual(self.rows(), 0)
+        self.assert_rolled_back(self.post("/pay", "custom"), 460)
 
     def test_fifty_requests_wait_on_one_loop(self):
         futures = [self.threads.submit(self.post, action="wait", Idempotency_Key=f"{self.key}-{i}") for i in range(50)]

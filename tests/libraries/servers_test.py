@@ -13,15 +13,12 @@ from transaction_cases import SHORT_LEASE, PostgresCases, ReconnectCases, Transa
 class HttplibWithPqxx(RouteCases, PostgresCases):
     variant, Database = "pqxx", Postgres
 
-    def test_the_servers_exception_handler_responds(self):
-        self.assert_rolled_back(self.post("/pay", "throw"), 418)
-
     def test_a_body_that_sets_its_isolation_level_is_told_the_remedy(self):
         self.assertEqual((self.post("/pay", "isolate").status, self.rows()), (500, 0))
         wait_for("the remedy", lambda: self.server.has_logged("third argument of `atomic`"))
 
     def test_a_write_after_a_caught_error_is_not_committed(self):
-        self.assertEqual((self.post("/pay?anyway=1").status, self.rows()), (500, 0))
+        self.assertEqual((self.post("/pay?anyway=1").status, self.rows()), (418, 0))
 
     def test_the_handler_sees_the_servers_headers_and_none_is_doubled(self):
         for answer in self.post(), self.post():
@@ -69,13 +66,13 @@ class SociOnMariadb(TransactionCases, ReconnectCases, ServerTest):
         paths = "/pay?first=1&second=2", "/pay?first=2&second=1"
         held = [self.hold(path, Idempotency_Key=self.key + path) for path in paths]
         self.release()
-        self.assertEqual(sorted(future.result().status for future in held), [201, 500])
+        self.assertEqual(sorted(future.result().status for future in held), [201, 418])
         self.assertEqual([self.post(path, Idempotency_Key=self.key + path).status for path in paths], [201, 201])
         self.assertEqual(self.db.sql("SELECT taken FROM stock"), ["2", "2"])
 
     def test_the_body_cannot_end_its_transaction(self):
-        self.assertEqual(self.post("/pay", "escape").status, 500)
-        self.assert_rolled_back(self.post("/pay", "commit"), 500)
+        self.assertEqual(self.post("/pay", "escape").status, 418)
+        self.assert_rolled_back(self.post("/pay", "commit"), 418)
 
 
 class DrogonCoroutinesOnPostgres(DrogonCases, PostgresCases, ServerTest):
@@ -122,12 +119,11 @@ class DrogonCallbacksOnMariadb(DrogonCases, TransactionCases, ServerTest):
         return self.launch(self.stack, SHORT_LEASE)
 
     def test_a_body_that_waits_for_the_commit_gives_its_connection_back(self):
-        server = self.launch(self.stack, SHORT_LEASE | {"lock-renew.max-expire-millis": "5s"})
+        server = self.launch(self.stack, {"lock-renew.max-expire-millis": "10m"})
         for _ in range(2):  # the size of the pool
-            wait_for("the end of the lease",
-                     lambda: "within its lease" in self.post("/pay", "await-commit", to=server).body)
-        wait_for("a payment", lambda: self.post("/pay", to=server).status == 201)
-        self.assertEqual(self.rows(), 1)
+            self.assertEqual(self.post("/pay", "await-commit", to=server).status, 500)
+        self.assertTrue(server.has_logged("has set a commit callback"))
+        self.assertEqual((self.post("/pay", to=server).status, self.rows()), (201, 1))
 
     def test_a_dropped_callback_blocks_the_key_unless_it_was_rolled_back(self):
         for action in "drop", "":

@@ -24,8 +24,10 @@ inline const nebis::Policy checkout{
 inline void add_sender_routes(const auto& add) {
     using nebis::Policy;
     if (!std::filesystem::exists("senders")) return;
-    for (Policy policy : {Policy{.operation = "content"}, Policy{.operation = "public", .scope = nebis::Scope::shared},
-                          Policy{.operation = "order", .key = "#body.order"}, by_header("keyed"), by_header("known")}) {
+    Policy shared{.operation = "public", .scope = nebis::Scope::shared};
+    shared.on_finished = nebis::OnFinished::replay;  // a repeat from another address is no double click
+    for (Policy policy : {Policy{.operation = "content"}, shared, Policy{.operation = "order", .key = "#body.order"},
+                          by_header("keyed"), by_header("known")}) {
         policy.operation = "/" + policy.operation;
         add(policy.operation, policy);
     }

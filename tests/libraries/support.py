@@ -73,6 +73,10 @@ class Maria:
 class ServerTest(unittest.TestCase):
     """A subclass names `program`, its `variant` and its `Database`."""
 
+    @property
+    def status_of_the_exception_handler(self):
+        return 418 if "httplib" in self.program else 500
+
     @classmethod
     def setUpClass(cls):
         cls.db = cls.Database()

@@ -32,7 +32,7 @@ class TransactionCases:
         self.assertEqual(self.rows(), 1)
 
     def test_an_exception_rolls_back(self):
-        self.assert_rolled_back(self.post("/pay", "throw"), 500)
+        self.assert_rolled_back(self.post("/pay", "throw"), self.status_of_the_exception_handler)
 
     def test_a_server_error_rolls_back(self):
         self.assert_rolled_back(self.post("/pay", "status-503"), 503)
@@ -49,10 +49,11 @@ class TransactionCases:
         self.assertFalse(server.has_logged("Rejection"))
 
     def test_a_refusal_rolls_back_and_is_replayed(self):
-        for action in "refuse", "status-402":
-            self.key += action
-            self.assert_replay(self.post("/pay", action), self.post("/pay"), 402)
-            self.assertEqual(self.rows(), 0)
+        self.assert_replay(self.post("/pay", "refuse"), self.post("/pay"), 402)
+        self.assertEqual(self.rows(), 0)
+
+    def test_a_client_error_rolls_back_and_frees_the_key(self):
+        self.assert_rolled_back(self.post("/pay", "status-402"), 402)
 
     def test_an_error_that_is_declared_final_commits(self):
         self.assert_replay(self.post("/pay", "status-410"), self.post("/pay"), 410)

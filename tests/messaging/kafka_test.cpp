@@ -51,12 +51,13 @@ TEST_F(Kafka, connects_with_sasl_or_a_certificate_and_needs_only_the_documented_
         accepted.push_back(scram);
     else
         EXPECT_THAT(refusal(scram), HasSubstr("SCRAM with Kafka 4 needs librdkafka 2.6.1"));
+    policy_.key = "#body.order";
     int count = 0;
     for (const std::string& settings : accepted) {
         engine_ = open_engine(write_configuration(folder_, settings));
         const auto made = consumer(effects_.handler());
         ASSERT_TRUE(eventually([&] { return made.value().list_parked([](const Message&) {}).has_value(); }));
-        publish({points("o" + std::to_string(++count)), {.body = "no key"}});
+        publish({points("o" + std::to_string(++count)), {.body = "{}"}});
         {
             const Running running(made);
             ASSERT_TRUE(reaches("acknowledged", 1) && reaches("parked", 1)) << settings;
@@ -131,21 +132,29 @@ TEST_F(Kafka, partitions_that_move_during_a_handler_are_not_committed_past_it) {
     }
 }
 
-TEST_F(Kafka, the_record_key_is_no_id_unless_the_policy_says_so) {
+TEST_F(Kafka, the_record_key_is_no_id) {
     const Message keyed{.body = points("o1").body, .parameters = {{"key", "customer-7"}}};
     const auto event = [](const char* source) {
         return Message{.body = points("event").body, .headers = {{"ce_id", "1"}, {"ce_source", source}}};
     };
     publish({keyed, keyed, event("/north"), event("/north"), event("/south")});
+    const Running running(consumer(effects_.handler()));
+    ASSERT_TRUE(reaches("acknowledged", 5));
+    EXPECT_THAT(effects_.all(), testing::UnorderedElementsAre("o1", "o1", "event", "event"));
+}
+
+TEST_F(Kafka, a_policy_can_take_the_record_key_of_parked_messages) {
+    policy_.key = "#headers['message-id']";
+    const Message keyed{.body = points("o1").body, .parameters = {{"key", "customer-7"}}};
+    publish({keyed, keyed});
     {
         const Running running(consumer(effects_.handler()));
-        ASSERT_TRUE(reaches("parked", 2) && reaches("acknowledged", 3));
+        ASSERT_TRUE(reaches("parked", 2));
     }
-    EXPECT_THAT(effects_.all(), ElementsAre("event", "event"));
     const auto by_key =
         subscribe(engine_, route_, {.operation = "by-key", .key = "#parameters['key']"}, effects_.handler());
     EXPECT_EQ(by_key.value().resend_parked().value().finished, 2U);
-    EXPECT_THAT(effects_.all(), ElementsAre("event", "event", "o1"));
+    EXPECT_THAT(effects_.all(), ElementsAre("o1"));
     // A group without an offset finds them no more either.
     const kafka::Subscription fresh{route_.topic, "fresh", route_.topic + "." + route_.group + ".dead-letter", "test"};
     EXPECT_TRUE(parked(kafka::consumer(engine_, fresh, policy_, effects_.handler()).value()).empty());

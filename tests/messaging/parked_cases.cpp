@@ -106,7 +106,8 @@ TEST_F(ParkedMessages, a_stopped_message_resumes_when_its_difference_is_accepted
 }
 
 TEST_F(ParkedMessages, an_operator_lists_resends_and_discards) {
-    publish({points("o1"), {.body = "no key"}});
+    policy_.key = "#body.order";
+    publish({points("o1"), {.body = "{}"}});
     {
         const Running running(consumer(ledger()));
         ASSERT_TRUE(lists(2));

@@ -18,6 +18,11 @@ protected:
     Processor make(MessageHandler handler, Policy policy = {.operation = "points"}) const {
         return Processor::make(engine_, "group", std::move(policy), std::move(handler), {.max_attempts = 3}).value();
     }
+    /// It stands for a release without origins. Without the guard, it does not note the operation as a new one.
+    Processor before_origins(MessageHandler handler) const {
+        const Engine engine = test::sqlite_engine(folder_, "key-rule-guard: false").value();
+        return Processor::make(engine, "group", {.operation = "points"}, std::move(handler)).value();
+    }
     MessageHandler recorder() {
         return [this](const Message& message) { ran_.push_back(message.id); };
     }
@@ -63,8 +68,9 @@ TEST_F(MessageProcessor, each_origin_has_its_own_keys_and_finds_the_records_from
         return Processor::make(engine_, "group", {.operation = "points"}, recorder(), {}, origin).value();
     };
     const Message old{.id = "1", .body = "{}"}, fresh{.id = "2", .body = "{}"};
-    const Processor before = make(recorder()), north = from("north"), south = from("south");
+    const Processor before = before_origins(recorder());
     EXPECT_EQ(word(before.process(old)), "ack");
+    const Processor north = from("north"), south = from("south");
     for (const Processor* processor : {&north, &south, &north, &south})
         EXPECT_THAT(words(*processor, {old, fresh}), ElementsAre("ack", "ack"));
     EXPECT_EQ(word(before.process(fresh)), "ack") << "an older release finds the first origin's records";
@@ -106,7 +112,7 @@ TEST_F(MessageProcessor, a_settled_record_of_the_first_origin_does_not_answer_an
 
 TEST_F(MessageProcessor, an_unknown_outcome_from_before_origins_holds_only_a_redelivery) {
     const Message first{.id = "1", .body = "{}"}, again{.id = "1", .body = "{}", .redelivered = true};
-    make([](const Message&) { throw OutcomeUnknown("no reply"); }).process(first);
+    before_origins([](const Message&) { throw OutcomeUnknown("no reply"); }).process(first);
     Processor::make(engine_, "group", {.operation = "points"}, recorder(), {}, "north").value();
     const auto south = Processor::make(engine_, "group", {.operation = "points"}, recorder(), {}, "south").value();
     EXPECT_EQ(word(south.process(again)), "park outcome-unknown");

@@ -67,6 +67,7 @@ TEST_F(AnyBroker, two_events_with_one_key_and_body_are_a_mismatch) {
 }
 
 TEST_F(AnyBroker, what_cannot_run_is_parked_with_its_reason_and_blocks_nothing) {
+    policy_.key = "#body.order";
     std::atomic<int> poison_runs = 0;
     const Running running(consumer([&](const Message& message) {
         const std::string order = message.text("/order").value();
@@ -77,7 +78,7 @@ TEST_F(AnyBroker, what_cannot_run_is_parked_with_its_reason_and_blocks_nothing) 
     }));
     publish({points("o1")});
     ASSERT_TRUE(reaches("acknowledged", 1));
-    const Message keyless{.body = "no key", .headers = {{"shop", "北"}}};
+    const Message keyless{.body = "{}", .headers = {{"shop", "北"}}};
     publish({keyless, points("o1", 99), points("poison"), points("refused"), points("o2")});
     ASSERT_TRUE(reaches("acknowledged", 2));
     std::map<std::string, Message> found;
@@ -86,8 +87,9 @@ TEST_F(AnyBroker, what_cannot_run_is_parked_with_its_reason_and_blocks_nothing) 
         return found.size() == 4;
     }));
     EXPECT_THAT(effects_.all(), ElementsAre("o1", "o2"));
-    EXPECT_EQ(poison_runs, 3);
-    EXPECT_EQ(found["key-missing"].body, "no key");
+    // While no other message succeeds, up to five times `max-attempts` failures do not count.
+    EXPECT_THAT(poison_runs.load(), testing::AllOf(testing::Ge(3), testing::Le(3 + 5 * 3)));
+    EXPECT_EQ(found["key-missing"].body, keyless.body);
     EXPECT_EQ(found["key-missing"].header("shop"), "北");
     EXPECT_EQ(found["mismatch"].body, points("o1", 99).body);
     EXPECT_THAT(std::string(found["poison"].header("nebis-detail")), HasSubstr("no such account"));

@@ -23,20 +23,20 @@ namespace {
 
 class EdgesOnServers : public testing::TestWithParam<std::string> {
 protected:
+    std::shared_ptr<Store> store() {
+        if (database_) return database_->store(database_->server().address(), "idempotent_record");
+        redis::StoreOptions records;
+        records.servers.addresses = {redis_.address()};
+        records.servers.credentials = redis_store_user();
+        return redis::store(records).value();
+    }
     Engine engine(const std::string& settings = {}) {
         Engine::Parts parts;
         redis::Options front;
         front.addresses = {redis_.address()};
         front.credentials = redis_lock_user();
         parts.gate = redis::gate(front).value();
-        if (database_) {
-            parts.store = database_->store(database_->server().address(), "idempotent_record");
-        } else {
-            redis::StoreOptions records;
-            records.servers.addresses = {redis_.address()};
-            records.servers.credentials = redis_store_user();
-            parts.store = redis::store(records).value();
-        }
+        parts.store = store();
         parts.configuration =
             "nebis: {idempotent: {local-cache-millis: 0, budget-millis: 9000, duplicate-handler: wait, " + settings +
             "}}";
@@ -73,8 +73,12 @@ protected:
 };
 
 TEST_P(EdgesOnServers, a_retry_crosses_a_change_of_the_default_noise_in_both_directions) {
-    const Policy pay{.operation = "pay"};
+    const Policy pay{.operation = "pay", .key = all_parameters()};
     const Engine before = engine(), after = engine("default-noise: false");
+    // An operation that release 0.1.0 has registered keeps the long noise list of that release.
+    const char* const old_key_rule = "21ad20a4dee5a3b52de649916908ad3ce381824b332877e580160b82741da27f";
+    const Deadline deadline = std::chrono::steady_clock::now() + std::chrono::seconds(20);
+    store()->open(deadline).value()->key_rule("pay", old_key_rule, false, deadline).value();
     ASSERT_EQ(send(before, pay, R"({"n":1,"requestId":"A"})").outcome, Outcome::fresh);
     EXPECT_EQ(send(after, pay, R"({"n":1,"requestId":"A"})").outcome, Outcome::replayed);
     EXPECT_EQ(send(after, pay, R"({"n":2,"requestId":"A"})").outcome, Outcome::fresh);
@@ -108,7 +112,7 @@ TEST_P(EdgesOnServers, a_batch_runs_its_handlers_in_item_order) {
 }
 
 TEST_P(EdgesOnServers, a_forked_child_is_refused_and_the_parent_goes_on) {
-    const Policy pay{.operation = "pay"};
+    const Policy pay{.operation = "pay", .key = all_parameters()};
     std::optional<Engine> on = engine();
     ASSERT_EQ(send(*on, pay, "[1]").outcome, Outcome::fresh);
     const pid_t child = fork();

@@ -301,6 +301,7 @@ class Cases:
 
     def test_records_of_hash_scheme_3_still_answer(self):
         with contextlib.closing(sqlite3.connect(self.folder / "scheme-3.db")) as database:
+            database.execute("PRAGMA journal_mode = WAL")
             database.executescript(Path(__file__).with_name("scheme_3.sql").read_text() +
                                    "UPDATE idempotent_record SET expire_time = (unixepoch() + 3600) * 1000")
         upgraded = self.own_server("datasources.primary.driver=sqlite", "datasources.primary.path=scheme-3.db")[2]
