@@ -1,6 +1,6 @@
 # Precompiles the standard library, Boost.JSON and GoogleTest for every target that links nebis_flags. A compiler accepts
 # only a header that was compiled with the same flags, so there is one for each set of flags. None of our own headers is
-# included: what is precompiled never changes.
+# included: what is precompiled changes only with the system's packages.
 # This is a folder of its own because `cmake --fresh` deletes the objects of the root folder.
 
 set(common_headers <algorithm> <array> <atomic> <charconv> <chrono> <condition_variable> <deque> <filesystem> <fstream>
@@ -16,11 +16,33 @@ if(TARGET re2::re2)
     set_property(TARGET re2::re2 PROPERTY INTERFACE_COMPILE_OPTIONS ${re2_options})
 endif()
 
-# A header that clang precompiled holds the path of its build folder, so each folder makes its own. To share the objects
-# that use it, ccache hashes the .sum file in its place. It still hashes each header that a source includes.
-function(nebis_keep_out_of_ccache_ owner headers)
-    set_target_properties(${owner} PROPERTIES CXX_COMPILER_LAUNCHER "")
-    file(CONFIGURE OUTPUT "CMakeFiles/${owner}.dir/cmake_pch.hxx.pch.sum" CONTENT "${headers}")
+# Precompiles the headers again whenever one of them, or the compiler, has changed.
+function(nebis_track_inputs_ owner)
+    set(header "${CMAKE_CURRENT_BINARY_DIR}/CMakeFiles/${owner}.dir/cmake_pch.hxx")
+    set(sum "${header}${CMAKE_PCH_EXTENSION}.sum")
+    set(stamp "${header}.inputs")
+    string(TOUPPER "${CMAKE_BUILD_TYPE}" config)
+    separate_arguments(flags UNIX_COMMAND "${CMAKE_CXX_COMPILER_ARG1} ${CMAKE_CXX_FLAGS} ${CMAKE_CXX_FLAGS_${config}}")
+    set(definitions "$<TARGET_PROPERTY:${owner},COMPILE_DEFINITIONS>")
+    set(includes "$<TARGET_PROPERTY:${owner},INCLUDE_DIRECTORIES>")
+    set(compile "${CMAKE_CXX_COMPILER}" ${flags} -std=c++${CMAKE_CXX_STANDARD} "$<TARGET_PROPERTY:${owner},COMPILE_OPTIONS>"
+                "$<$<BOOL:${definitions}>:-D$<JOIN:${definitions},$<SEMICOLON>-D>>"
+                "$<$<BOOL:${includes}>:-I$<JOIN:${includes},$<SEMICOLON>-I>>")
+    add_custom_target(${owner}_inputs
+        COMMAND "${CMAKE_COMMAND}" "-DCOMPILE=${compile}" "-DHEADER=${header}" "-DSUM=${sum}" "-DSTAMP=${stamp}"
+                -P "${CMAKE_CURRENT_SOURCE_DIR}/check_inputs.cmake"
+        BYPRODUCTS "${sum}" "${stamp}" COMMENT "Checking the system headers" VERBATIM)
+    add_dependencies(${owner} ${owner}_inputs)
+    set_property(SOURCE "${header}.cxx" APPEND PROPERTY OBJECT_DEPENDS "${stamp}")
+
+    # For an object, ccache hashes the .sum file in place of the precompiled header.
+    if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_CXX_COMPILER_LAUNCHER MATCHES "CCACHE_PCH_EXTSUM")
+        # A header that clang precompiled holds the path of its build folder, so each folder makes its own.
+        set_target_properties(${owner} PROPERTIES CXX_COMPILER_LAUNCHER "")
+    elseif(CMAKE_CXX_COMPILER_LAUNCHER)
+        # ccache would go by the preprocessed headers, which do not show a changed macro.
+        set_property(TARGET ${owner} PROPERTY CXX_COMPILER_LAUNCHER env "CCACHE_EXTRAFILES=${sum}" ${CMAKE_CXX_COMPILER_LAUNCHER})
+    endif()
 endfunction()
 
 function(nebis_use_precompiled_headers_ target)
@@ -49,9 +71,7 @@ function(nebis_use_precompiled_headers_ target)
                                                   POSITION_INDEPENDENT_CODE "${position_independent}")
         target_link_libraries(${owner} PRIVATE nebis_flags ${libraries})
         target_precompile_headers(${owner} PRIVATE ${headers})
-        if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_CXX_COMPILER_LAUNCHER MATCHES "CCACHE_PCH_EXTSUM")
-            nebis_keep_out_of_ccache_(${owner} "${headers}")
-        endif()
+        nebis_track_inputs_(${owner})
     endif()
     target_compile_definitions(${target} PRIVATE $<TARGET_PROPERTY:Boost::json,INTERFACE_COMPILE_DEFINITIONS>)
     target_include_directories(${target} SYSTEM PRIVATE $<TARGET_PROPERTY:Boost::json,INTERFACE_INCLUDE_DIRECTORIES>)
