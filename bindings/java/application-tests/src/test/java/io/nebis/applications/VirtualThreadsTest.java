@@ -40,6 +40,8 @@ import org.springframework.web.bind.annotation.RestController;
 @Tag("virtual")
 class VirtualThreadsTest {
     private static final int CLICKS = 10;
+    /** Starts an order that needs no write mark, so only its result waits for its record. */
+    private static final String WITHOUT_WRITE = "free-";
     private static final Semaphore STARTED = new Semaphore(0);
     private static volatile CompletableFuture<Void> release;
 
@@ -53,7 +55,9 @@ class VirtualThreadsTest {
         public String plain(@RequestBody String order) {
             STARTED.release();
             release.join();
-            jdbc.update("INSERT INTO ledger VALUES (?)", order);
+            if (!order.startsWith(WITHOUT_WRITE)) {
+                jdbc.update("INSERT INTO ledger VALUES (?)", order);
+            }
             return App.unique();
         }
 
@@ -145,7 +149,7 @@ class VirtualThreadsTest {
 
     /** The store cannot record the results while another transaction has locked their rows. */
     private static void assertFinishesWait(App app, String path) throws Exception {
-        List<CompletableFuture<HttpResponse<String>>> orders = send(app, path, App::unique);
+        List<CompletableFuture<HttpResponse<String>>> orders = send(app, path, () -> WITHOUT_WRITE + App.unique());
         assertThat(STARTED.tryAcquire(CLICKS, App.PATIENCE.toSeconds(), TimeUnit.SECONDS)).isTrue();
         try (Connection other = app.bean(DataSource.class).getConnection(); Statement sql = other.createStatement()) {
             other.setAutoCommit(false);
