@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/detailed_rejection.hpp"
-#include "base/route_rules.hpp"
+#include "base/rules/route_rules.hpp"
 #include "headers.hpp"
 #include "nebis/http.hpp"
 #include "problem_choice.hpp"

@@ -2,8 +2,8 @@
 #include "keyless_repeats.hpp"
 
 #include "base/number.hpp"
-#include "base/repeat_rules.hpp"
-#include "base/route_rules.hpp"
+#include "base/rules/repeat_rules.hpp"
+#include "base/rules/route_rules.hpp"
 #include "headers.hpp"
 
 #include <chrono>

@@ -7,7 +7,7 @@
 #include <optional>
 
 /// A request without a key is known by its content. Then "A, B, A" looks like a retry of A, whose stored success would
-/// report a change that did not happen. This applies base/repeat_rules.hpp to a route.
+/// report a change that did not happen. This applies base/rules/repeat_rules.hpp to a route.
 namespace nebis::http {
 
 /// A request whose key is its content.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/digest.hpp"
-#include "base/repeat_rules.hpp"
-#include "base/route_rules.hpp"
+#include "base/rules/repeat_rules.hpp"
+#include "base/rules/route_rules.hpp"
 #include "headers.hpp"
 #include "keyless_repeats.hpp"
 #include "nebis/http_route.hpp"

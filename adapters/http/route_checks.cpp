@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // What an adapter that knows all of its routes can check at the start.
-#include "base/route_rules.hpp"
+#include "base/rules/route_rules.hpp"
 #include "nebis/http_route.hpp"
 
 #include <algorithm>

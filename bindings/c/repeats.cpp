@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The C functions that tell a repeat from a new request without claiming its key, and the one that clears records.
-#include "base/route_rules.hpp"
+#include "base/rules/route_rules.hpp"
 #include "call_handle.hpp"
 #include "errors.hpp"
 #include "handles.hpp"

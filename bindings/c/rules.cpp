@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The C functions for rules that bindings would otherwise repeat. They need no engine.
-#include "base/repeat_rules.hpp"
+#include "base/rules/repeat_rules.hpp"
 #include "errors.hpp"
 #include "grpc_codes.hpp"
 #include "headers.hpp"

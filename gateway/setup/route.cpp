@@ -2,7 +2,7 @@
 #include "setup/route.hpp"
 
 #include "base/ascii.hpp"
-#include "base/route_rules.hpp"
+#include "base/rules/route_rules.hpp"
 #include "callers/resolver.hpp"
 #include "headers.hpp"
 #include "identify/request_forms.hpp"

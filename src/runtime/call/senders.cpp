@@ -117,7 +117,7 @@ void check_sender(EngineContext& engine, OperationState& operation, const Reques
     try {
         if (is_for_sender(engine, operation, request, answer.response)) {
             if (is_old_unbound_response(engine, operation, request, answer.response))
-                answer.response = {.status = answer.response.status, .tombstone = true};
+                answer.response = {answer.response.status, {}, {}, true};
             return;
         }
         log_other_sender(engine, operation, request, answer);

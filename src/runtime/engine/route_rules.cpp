@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/route_rules.hpp"
+#include "base/rules/route_rules.hpp"
 
 #include "identify/visitor.hpp"
 #include "nebis/engine.hpp"

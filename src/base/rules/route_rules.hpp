@@ -24,7 +24,7 @@ bool falls_back_to_content(const Operation& operation, const Request& request);
 bool names_no_key(const Operation& operation);
 /// True if a route with this policy would replay a double click without a key, and nothing sets `duplicate-handler`.
 bool should_wait_for_double_click(const Engine& engine, const Policy& policy);
-/// Notes the request as its caller's latest, and returns its series; see base/repeat_rules.hpp. It blocks.
+/// Notes the request as its caller's latest, and returns its series; see base/rules/repeat_rules.hpp. It blocks.
 Result<std::uint64_t> note_request(const Engine& engine, const Operation& operation, const Request& request);
 
 /// Returns a function that is false once the operation can have no record of an earlier release. It does not keep the
