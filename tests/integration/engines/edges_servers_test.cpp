@@ -73,10 +73,10 @@ protected:
 };
 
 TEST_P(EdgesOnServers, a_retry_crosses_a_change_of_the_default_noise_in_both_directions) {
-    const Policy pay{.operation = "pay", .key = all_parameters()};
+    const Policy pay{.operation = "pay"};
     const Engine before = engine(), after = engine("default-noise: false");
     // An operation that release 0.1.0 has registered keeps the long noise list of that release.
-    const char* const old_key_rule = "21ad20a4dee5a3b52de649916908ad3ce381824b332877e580160b82741da27f";
+    const char* const old_key_rule = "4b4cdc8a6751b63c0d15d2f25f02c20824b156ec8522b2112d695834ad060cf7";
     const Deadline deadline = std::chrono::steady_clock::now() + std::chrono::seconds(20);
     store()->open(deadline).value()->key_rule("pay", old_key_rule, false, deadline).value();
     ASSERT_EQ(send(before, pay, R"({"n":1,"requestId":"A"})").outcome, Outcome::fresh);
@@ -112,7 +112,7 @@ TEST_P(EdgesOnServers, a_batch_runs_its_handlers_in_item_order) {
 }
 
 TEST_P(EdgesOnServers, a_forked_child_is_refused_and_the_parent_goes_on) {
-    const Policy pay{.operation = "pay", .key = all_parameters()};
+    const Policy pay{.operation = "pay"};
     std::optional<Engine> on = engine();
     ASSERT_EQ(send(*on, pay, "[1]").outcome, Outcome::fresh);
     const pid_t child = fork();
