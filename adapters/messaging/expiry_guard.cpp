@@ -30,7 +30,7 @@ bool ExpiryGuard::needs_check(const Try& attempt) {
 }
 
 Result<bool> ExpiryGuard::blocks(const Message& message, const Request& request) {
-    const auto suspect = is_late_resend(message) ? Result<bool>(true) : is_rewound(message);
+    auto suspect = is_late_resend(message) ? Result<bool>(true) : is_rewound(message);
     if (!suspect || !*suspect) return suspect;
 
     // The engine has its own answers for a message without a valid key, and for a damaged record.
