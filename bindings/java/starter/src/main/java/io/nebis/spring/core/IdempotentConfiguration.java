@@ -11,11 +11,13 @@ import io.nebis.spring.effects.DoubtResolver;
 import io.nebis.spring.effects.R2dbcWatcher;
 import io.nebis.spring.reactive.RequestFilter;
 import io.nebis.spring.reactive.WebFluxAdapter;
+import io.nebis.spring.support.ExecutorHook;
 import io.nebis.spring.web.BodyAdvice;
 import io.nebis.spring.web.ControllerAdapter;
 import io.nebis.spring.web.ProblemResolver;
 import io.nebis.spring.web.RefusalResolver;
 import io.nebis.spring.web.ViewCapture;
+import java.util.List;
 import org.springframework.aop.config.AopConfigUtils;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
@@ -85,6 +87,12 @@ public class IdempotentConfiguration {
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
     static DoubtResolver nebisDoubtResolver(ConfigurableListableBeanFactory beans, Environment environment) {
         return new DoubtResolver(beans, environment);
+    }
+
+    @Bean
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    static ExecutorHook nebisExecutorHook() {
+        return new ExecutorHook(List.of());
     }
 
     @Bean

@@ -1,0 +1,172 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.support;
+
+import java.util.Arrays;
+import java.util.List;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.PriorityBlockingQueue;
+import java.util.concurrent.RejectedExecutionHandler;
+import java.util.concurrent.ThreadPoolExecutor;
+import org.springframework.beans.DirectFieldAccessor;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.core.PriorityOrdered;
+import org.springframework.core.task.SimpleAsyncTaskExecutor;
+import org.springframework.core.task.TaskDecorator;
+import org.springframework.core.task.TaskExecutor;
+import org.springframework.core.task.support.TaskExecutorAdapter;
+import org.springframework.scheduling.TaskScheduler;
+import org.springframework.scheduling.concurrent.ConcurrentTaskExecutor;
+import org.springframework.scheduling.concurrent.ThreadPoolTaskExecutor;
+
+/**
+ * Carries context into the tasks of the executors that are Spring's own beans, and so into {@code @Async} methods.
+ *
+ * <p>Each kind of context is a {@link TaskDecorator}, which runs on the submitting thread. It returns the task itself
+ * if it has nothing to carry. Otherwise it must restore what it sets, because a full pool may run the task on the
+ * submitting thread. Schedulers are left alone, because their tasks repeat long after that thread's work has ended.
+ */
+public final class ExecutorHook implements BeanPostProcessor, SmartInitializingSingleton, PriorityOrdered {
+    private static final String DECORATOR = "taskDecorator";
+    private static final Set<String> TASK_CALLBACKS = Set.of("beforeExecute", "afterExecute");
+
+    private final List<TaskDecorator> contexts;
+    private final Queue<Object> hookedAtStart = new ConcurrentLinkedQueue<>();
+    private volatile boolean started;
+
+    /** The last context is the outermost. */
+    public ExecutorHook(List<TaskDecorator> contexts) {
+        this.contexts = List.copyOf(contexts);
+    }
+
+    /** Another post-processor may hide an executor behind a proxy. */
+    @Override
+    public int getOrder() {
+        return HIGHEST_PRECEDENCE;
+    }
+
+    @Override
+    public Object postProcessAfterInitialization(Object bean, String name) {
+        if (bean instanceof TaskExecutor && !(bean instanceof TaskScheduler) && hook(bean) && !started) {
+            hookedAtStart.add(bean);
+        }
+        return bean;
+    }
+
+    /** The application may have set its own decorator in the meantime. */
+    @Override
+    public void afterSingletonsInstantiated() {
+        started = true;
+        hookedAtStart.forEach(this::hook);
+        hookedAtStart.clear();
+    }
+
+    private boolean hook(Object executor) {
+        if (executor == null || Mocks.isMock(executor)) {
+            return false;
+        }
+        if (executor instanceof ConcurrentTaskExecutor) {
+            return hook(field(executor, "adaptedExecutor"));
+        }
+        Object threads;
+        if (executor instanceof ThreadPoolTaskExecutor) {
+            threads = field(executor, "threadPoolExecutor");
+        } else if (executor instanceof TaskExecutorAdapter) {
+            threads = field(executor, "concurrentExecutor");
+        } else {
+            threads = executor instanceof SimpleAsyncTaskExecutor ? executor : null;
+        }
+        if (threads == null || inspectsTasks(executor) || inspectsTasks(threads)) {
+            return false;
+        }
+        TaskDecorator own = (TaskDecorator) field(executor, DECORATOR);
+        if (!(own instanceof Decorator)) {
+            new DirectFieldAccessor(executor).setPropertyValue(DECORATOR, new Decorator(own, contexts));
+        }
+        if (threads instanceof ThreadPoolExecutor pool && !isOfJdk(pool.getRejectedExecutionHandler())
+                && !(pool.getRejectedExecutionHandler() instanceof Rejections)) {
+            pool.setRejectedExecutionHandler(new Rejections(pool.getRejectedExecutionHandler()));
+        }
+        return true;
+    }
+
+    /** Such an executor may cast its tasks, and would fail on a wrapper. */
+    private static boolean inspectsTasks(Object executor) {
+        return executor instanceof ThreadPoolExecutor pool && pool.getQueue() instanceof PriorityBlockingQueue
+                || Wrappers.types(executor)
+                        .filter(type -> !type.getName().matches("(java|org\\.springframework)\\..*"))
+                        .flatMap(type -> Arrays.stream(type.getDeclaredMethods()))
+                        .anyMatch(method -> TASK_CALLBACKS.contains(method.getName()));
+    }
+
+    /** Spring's executors have no getters for these. Returns null if there is no such field. */
+    private static Object field(Object executor, String name) {
+        DirectFieldAccessor fields = new DirectFieldAccessor(executor);
+        return fields.isReadableProperty(name) ? fields.getPropertyValue(name) : null;
+    }
+
+    private static boolean isOfJdk(Object object) {
+        return object.getClass().getName().startsWith("java.");
+    }
+
+    /** The application's {@code own} decorator, which may be null, gets the same task as without Nebis. */
+    private record Decorator(TaskDecorator own, List<TaskDecorator> contexts) implements TaskDecorator {
+        @Override
+        public Runnable decorate(Runnable submitted) {
+            Runnable task = own == null ? submitted : own.decorate(submitted);
+            Runnable inContext = task;
+            for (TaskDecorator context : contexts) {
+                inContext = context.decorate(inContext);
+            }
+            if (inContext == task) {
+                return task;
+            }
+            return task.getClass() == FutureTask.class ? new CarriedFuture((FutureTask<?>) task, inContext)
+                    : new Carried(task, inContext);
+        }
+    }
+
+    private record Carried(Runnable task, Runnable inContext) implements Runnable {
+        @Override
+        public void run() {
+            inContext.run();
+        }
+
+        @Override
+        public String toString() {
+            return task.toString();
+        }
+    }
+
+    /** Whoever drops a task cancels it if it is a future, so that nobody waits for ever. */
+    private static final class CarriedFuture extends FutureTask<Void> {
+        private final FutureTask<?> task;
+
+        CarriedFuture(FutureTask<?> task, Runnable inContext) {
+            super(inContext, null);
+            this.task = task;
+        }
+
+        @Override
+        public boolean cancel(boolean interrupts) {
+            return task.cancel(interrupts) && super.cancel(false);
+        }
+
+        @Override
+        public boolean isCancelled() {
+            return task.isCancelled();
+        }
+    }
+
+    /** Gives the application's handler a task of the application's own class as it is, because it may cast it. */
+    private record Rejections(RejectedExecutionHandler own) implements RejectedExecutionHandler {
+        @Override
+        public void rejectedExecution(Runnable rejected, ThreadPoolExecutor pool) {
+            own.rejectedExecution(rejected instanceof Carried carried && !isOfJdk(carried.task())
+                    && !carried.task().getClass().isSynthetic() ? carried.task() : rejected, pool);
+        }
+    }
+}
