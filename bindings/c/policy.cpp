@@ -2,6 +2,7 @@
 #include "policy.hpp"
 
 #include "base/ascii.hpp"
+#include "base/json_writer.hpp"
 #include "config/foreign_exceptions.hpp"
 #include "config/input/value_spellings.hpp"
 #include "config/key_names.hpp"
@@ -108,6 +109,7 @@ config::Value value_from(const config::Row& row, std::string_view text) {
 
 bool* flag_of(Policy& policy, std::string_view key) {
     if (key == "request-forms") return &policy.has_request_forms;
+    if (key == "only-arguments") return &policy.has_only_arguments;
     if (key == "stays") return &policy.stays;
     if (key == "refusable") return &policy.can_be_refused;
     if (key == "spring") return &policy.has_spring_settings;
@@ -153,6 +155,8 @@ Result<Policy> policy_from(const std::string& operation, std::span<const std::st
         } else if (key == "own-key") {
             policy.key_generator = std::make_shared<const OwnKey>();
             policy.caller_rule = "own key: " + std::string(text);
+        } else if (key == "application" || key == "program") {
+            (key == "program" ? policy.program : policy.application) = base::valid_text(base::trim(text), 200);
         } else if (key == "own-transaction") {
             if (text == "true") {
                 policy.mode = Mode::hooked;

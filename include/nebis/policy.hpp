@@ -258,6 +258,11 @@ struct Policy {
     bool has_spring_settings = false;
     /// Set by the C API for "marks-writes=true": its calls in `execute` mode have NEBIS_MARKS_WRITES.
     bool marks_writes = false;
+    /// Set by the C API for "only-arguments=true": no request has a client's key.
+    bool has_only_arguments = false;
+    /// Set by the C API for "application=" and "program=". They tell apart applications that have no `service`.
+    std::string application = {};
+    std::string program = {};
 };
 
 }  // namespace nebis

@@ -54,6 +54,7 @@ struct IdentifyRules {
     std::optional<PreviousRules> previous = {};  ///< empty: the operation has no records of an older release
     bool has_older_forms = true;                 ///< false: it was first registered with today's `RequestForms`
     bool has_steps = false;
+    bool has_only_arguments = false;  ///< no request has a client's key
 };
 
 /// Hex SHA-256 of the settings that decide which requests share a record: key rule, scope rule and noise. Unrelated

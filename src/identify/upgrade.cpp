@@ -47,7 +47,9 @@ RuleAgreement rules_without_older_forms(const IdentifyRules& configured) {
     return agreed;
 }
 
-RuleAgreement rules_for_known_operation(const IdentifyRules& configured, bool noise_chosen, std::string_view stored) {
+namespace {
+
+RuleAgreement nearest_rules(const IdentifyRules& configured, bool noise_chosen, std::string_view stored) {
     if (stored.ends_with(no_older_forms_suffix)) return rules_without_older_forms(configured);
     if (stored.ends_with(new_operation_suffix)) return rules_for_new_operation(configured);
     RuleAgreement agreed = inherited(configured, noise_chosen);
@@ -60,6 +62,20 @@ RuleAgreement rules_for_known_operation(const IdentifyRules& configured, bool no
         agreed.digest = stored;
         break;
     }
+    return agreed;
+}
+
+}  // namespace
+
+RuleAgreement rules_for_known_operation(const IdentifyRules& configured, bool noise_chosen, std::string_view stored) {
+    RuleAgreement agreed = nearest_rules(configured, noise_chosen, stored);
+    const bool is_explicit = configured.key.kind() == KeyRule::Kind::all_parameters;
+    if (agreed.digest == stored || !configured.has_only_arguments || !is_explicit) return agreed;
+    // Without a client's key, the automatic rule has always hashed all parameters.
+    IdentifyRules implicit = configured;
+    implicit.key = {};
+    RuleAgreement same = nearest_rules(implicit, noise_chosen, stored);
+    if (same.digest == stored) agreed = std::move(same);
     return agreed;
 }
 

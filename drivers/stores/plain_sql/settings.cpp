@@ -9,7 +9,7 @@ std::vector<DriverKey> keys() {
     std::vector<DriverKey> all{
         driver::driver_key("create-schema", flag, "false", "Create the tables if they are missing."),
         driver::driver_key("require-durable-commits", flag, "true",
-                           "Refuse a MySQL or MariaDB server that acknowledges commits before they are on disk."),
+                           "Refuse a MySQL, MariaDB or H2 server that acknowledges commits before they are on disk."),
         driver::driver_key("allow-writable-replica", flag, "false",
                            "Accept a MySQL or MariaDB server that replicates from another one and is not read-only.")};
     driver::add_archive_keys(all);

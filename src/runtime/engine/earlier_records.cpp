@@ -108,8 +108,30 @@ Result<void> EarlierRecords::read_places() {
     return {};
 }
 
+/// It does not wait for a record, because both applications may start before the first request.
+Result<void> EarlierRecords::check_application() {
+    constexpr std::size_t most_applications = 8;
+    const Application& own = in_.application;
+    std::vector<Application>& all = here_.applications;
+    if (known_) all = known_->applications;
+    if (!own.is_known() || !here_.service.empty() || std::ranges::count(all, own) > 0) return {};
+    if (!all.empty() && in_.settings.previous_service != config::unnamed_service &&
+        std::ranges::none_of(all, [&](const Application& one) { return one.may_be(own); }))
+        return Error(ErrorKind::misconfigured,
+                     "operation '" + in_.settings.operation + "' belongs to the application '" + all.front().title() +
+                         "', and this one is '" + own.title() + "', so each would skip what the other has done",
+                     {},
+                     "if this is the same service, set previous-service: unnamed, which moves no record; if it is "
+                     "another one, give it a name with `service`")
+            .with_code("other-application");
+    all.insert(all.begin(), own);
+    all.resize(std::min(all.size(), most_applications));
+    return {};
+}
+
 Result<void> EarlierRecords::check() {
     if (auto read = read_places(); !read) return read;
+    if (auto checked = check_application(); !checked) return checked;
     if (auto followed = follow_configured_names(); !followed) return followed;
     if (auto followed = follow_moves(); !followed) return followed;
     // Without notes, nothing tells a first start from a later one, and no change could be accepted.
@@ -158,6 +180,7 @@ void EarlierRecords::apply(OperationState& state, std::vector<std::string>& warn
         return place.service == here_.service && place.time >= known_->time;
     };
     const bool current = known_ && known_->served_by == here_.served_by && known_->table == here_.table &&
+                         known_->applications == here_.applications &&
                          known_->time > here_.time - place_refresh.count() && std::ranges::none_of(places_, is_newer);
     // If the write fails, the next start repeats the checks.
     if (has_notes_ && !current) (void)here_.write(notes_, in_.settings.operation);
@@ -263,9 +286,12 @@ void EarlierRecords::add_other_places(std::vector<Location>& locations) const {
                                        : "go back to that table, or set `service` if this is another service"});
         } else if (!known_ && place.table_id == here_.table_id && same_program && (!named || place.service.empty()) &&
                    !followed(config::stored_name(operation, place.service))) {
+            const std::string if_own = place.applications.empty() ? ""
+                                                                  : ", if this is the application '" +
+                                                                        place.applications.front().title() + "'";
             locations.push_back(
                 {operation, place.service, here_.table, here_.table_id, false,
-                 "set previous-service: " + (named ? std::string(config::unnamed_service) : place.service)});
+                 "set previous-service: " + (named ? std::string(config::unnamed_service) : place.service) + if_own});
         }
     }
 }

@@ -26,6 +26,7 @@ public:
         const std::string& table_id;
         const Arrival& arrival;
         bool reload = false;
+        Application application = {};
     };
 
     EarlierRecords(const EngineContext& context, const Backends& backends, const NoteStore& notes, const Input& input);
@@ -48,6 +49,7 @@ private:
     };
 
     Result<void> read_places();
+    Result<void> check_application();
     Result<void> follow_configured_names();
     Result<void> follow_moves();
     /// Returns where the records of this name are if they cannot be looked up.

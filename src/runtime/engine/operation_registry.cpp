@@ -220,6 +220,11 @@ Result<std::shared_ptr<OperationState>> OperationRegistry::build(const config::S
                      "lock driver '" + std::string((*gate)->gate()->name()) + "'", "set fail-open: false")
             .with_code("fail-open-beside-others");
     auto identifier = make_identifier(context_.settings, *settings, drivers_, context_.tokens);
+    if (identifier && policy.has_only_arguments) {
+        identify::IdentifyRules rules = identifier->rules();
+        rules.has_only_arguments = true;
+        identifier = identify::Identifier::make(std::move(rules));
+    }
     if (!identifier) return std::move(identifier).error();
     // Checked before the rule is recorded in the store, so that a mistyped rule is never recorded.
     if (handler && handler->checks_names)
@@ -240,7 +245,13 @@ Result<std::shared_ptr<OperationState>> OperationRegistry::build(const config::S
     std::optional<EarlierRecords> earlier;
     if (arrival && settings->enforcement == Enforcement::enforce) {
         earlier.emplace(context_, backends_, *notes_,
-                        EarlierRecords::Input{*settings, configured.rules(), shards->front(), *id, *arrival, reload});
+                        EarlierRecords::Input{*settings,
+                                              configured.rules(),
+                                              shards->front(),
+                                              *id,
+                                              *arrival,
+                                              reload,
+                                              {policy.application, policy.program}});
         if (auto checked = earlier->check(); !checked) return std::move(checked).error();
     }
     std::optional<OldKeyPeriod> old_keys;

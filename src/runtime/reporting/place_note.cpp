@@ -27,6 +27,8 @@ Result<std::vector<PlaceNote>> PlaceNote::read(const NoteStore& notes, const std
                           note_json::text(json, "table_id"),
                           note_json::text(json, "served_by"),
                           static_cast<StoreMillis>(note_json::count(json, "time"))});
+        for (const auto& one : note_json::items(json, "applications"))
+            places.back().applications.push_back({note_json::text(one, "name"), note_json::text(one, "program")});
     }
     return places;
 }
@@ -38,7 +40,10 @@ Result<void> PlaceNote::write(const NoteStore& notes, const std::string& operati
         .text("table", table.table)
         .text("table_id", table_id)
         .text("served_by", served_by)
-        .number("time", time);
+        .number("time", time)
+        .array("applications", applications, [](const Application& one) {
+            return base::JsonObject().text("name", one.name).text("program", one.program).str();
+        });
     const Note note{std::string(place_topic), operation + "@" + service + "|" + table_id, json.str(),
                     place_retention.count()};
     return notes.client().run([&](AdminSession& session, Deadline deadline) {

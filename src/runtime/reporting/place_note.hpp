@@ -13,6 +13,20 @@ namespace nebis::runtime {
 
 inline constexpr std::string_view place_topic = "place";
 
+/// What a binding knows about its application. Either part may be empty.
+struct Application {
+    bool is_known() const noexcept { return !name.empty() || !program.empty(); }
+    bool may_be(const Application& other) const noexcept {
+        if (!name.empty() && !other.name.empty()) return name == other.name;
+        return program.empty() || other.program.empty() || program == other.program;
+    }
+    const std::string& title() const noexcept { return name.empty() ? program : name; }
+    friend bool operator==(const Application&, const Application&) = default;
+
+    std::string name;
+    std::string program;
+};
+
 /// The service and the first table with which an operation has been registered.
 struct PlaceNote {
     /// All places of operations that have this name.
@@ -22,8 +36,9 @@ struct PlaceNote {
     std::string service;
     config::TableName table;
     std::string table_id;
-    std::string served_by;  ///< the program, or the gateway's upstream
-    StoreMillis time = 0;   ///< of a recent registration
+    std::string served_by;                       ///< the program, or the gateway's upstream
+    StoreMillis time = 0;                        ///< of a recent registration
+    std::vector<Application> applications = {};  ///< those that are known to be this service, the latest first
 };
 
 /// A change of configuration after which existing records would not be found.

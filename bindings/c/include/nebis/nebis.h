@@ -120,6 +120,9 @@ nebis_status nebis_verify_token(nebis_engine* engine, nebis_bytes token, const c
 ///   "claim=inside" is allowed. Choose "mysql" for a MariaDB with innodb_rollback_on_timeout.
 /// - "request-forms=true": every instance sets `nebis_request.received` and names callers as this one does. If the
 ///   store does not know the operation yet, requests then never look for records under their earlier keys.
+/// - "only-arguments=true": no request has a client's key, so the key rules `automatic` and `all-parameters` are one.
+/// - "application=<name>", "program=<name>": without a `service`, an operation of another application is refused. The
+///   first names decide if both applications have one, and otherwise the second.
 /// - "steps=reserve,charge": the operation's effects are in these steps. See docs/guide/steps.md.
 /// - "step-of=<parent>": the operation "<parent>.<step>" is a step. Register the parent first.
 /// - "step-kind=ordered", "independent", "optional" or "lookup": what waits for that step's outcome.

@@ -102,15 +102,18 @@ Warnings check_postgres(Transaction& transaction) {
     return warnings;
 }
 
-Warnings check_h2(const Dialect& dialect) {
-    if (dialect.persistence == Persistence::by_store) return {};
+Warnings check_h2(Transaction& transaction) {
+    const Dialect& dialect = transaction.dialect();
     if (dialect.persistence == Persistence::none)
         return {
             "the H2 database is in memory: a restart loses all records, and their requests then run again; outside "
             "tests, use a file, such as `jdbc:h2:./data`"};
-    return {
-        "H2 acknowledges commits before they are on disk, and this user may not sync them: a crash can lose records, "
-        "and their requests then run again; run `ALTER USER <name> ADMIN TRUE` and restart the application"};
+    if (dialect.persistence == Persistence::delayed && transaction.database().options.require_durable_commits)
+        fail(driver::schema_error("H2 can lose committed transactions in a crash", "this user may not sync its file",
+                                  "h2-not-durable",
+                                  "run `ALTER USER <name> ADMIN TRUE`, or set `require-durable-commits: false` if "
+                                  "requests may run twice after a crash"));
+    return {};
 }
 
 /// Runs statements that need each privilege and change no row.
@@ -145,7 +148,7 @@ std::vector<std::string> check_server(Transaction& transaction) {
         fail(driver::clock_not_set("the " + dialect.title() + " server's", dialect.code("clock").c_str()));
     if (dialect.innodb()) return check_innodb(transaction);
     if (dialect.is(Product::postgres)) return check_postgres(transaction);
-    return dialect.is(Product::h2) ? check_h2(dialect) : Warnings{};
+    return dialect.is(Product::h2) ? check_h2(transaction) : Warnings{};
 }
 
 void check_tables(Transaction& transaction) {

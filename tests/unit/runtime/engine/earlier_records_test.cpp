@@ -124,6 +124,55 @@ TEST(EarlierRecords, a_failure_under_the_old_name_is_taken_over_there) {
     EXPECT_EQ(run_once(old, policy_of("pay"), work.handler()).outcome, Outcome::replayed);
 }
 
+Policy policy_in(std::string application, std::string program) {
+    Policy policy = policy_of("pay");
+    policy.application = std::move(application);
+    policy.program = std::move(program);
+    return policy;
+}
+
+TEST(EarlierRecords, another_application_without_a_service_is_refused) {
+    const auto store = memory::store();
+    ASSERT_TRUE(engine_on(store).operation(policy_of("pay")));  // its note names no application
+    ASSERT_TRUE(engine_on(store).operation(policy_in("points", "Main")));
+    for (const Policy& other : {policy_in("shipping", "Main"), policy_in("", "Shipping")}) {
+        const auto refused = engine_on(store).operation(other);
+        ASSERT_FALSE(refused);
+        EXPECT_EQ(refused.error().code(), "other-application");
+    }
+    EXPECT_TRUE(engine_on(store).operation(policy_in("points", "Renamed")));
+    EXPECT_TRUE(engine_on(store).operation(policy_in("", "Main")));
+    EXPECT_TRUE(engine_on(store, with_settings("service: shipping")).operation(policy_in("shipping", "Main")));
+}
+
+TEST(EarlierRecords, a_renamed_application_keeps_its_records_once_it_has_said_so) {
+    const auto store = memory::store();
+    const Counting work;
+    const Policy old = policy_in("points", "Main"), renamed = policy_in("rewards", "Main");
+    run_once(engine_on(store), old, work.handler());
+    EXPECT_EQ(run_once(engine_on(store, with_settings("previous-service: unnamed")), renamed, work.handler()).outcome,
+              Outcome::replayed);
+    for (const Policy& policy : {old, renamed})
+        EXPECT_EQ(run_once(engine_on(store), policy, work.handler()).outcome, Outcome::replayed);
+}
+
+TEST(EarlierRecords, all_parameters_is_the_automatic_rule_only_without_client_keys) {
+    const auto store = memory::store();
+    const Counting work;
+    Policy policy = policy_of("pay");
+    policy.key = KeyRule{};
+    Request request = request_with("unused");
+    request.headers.clear();
+    const Engine before = engine_on(store);
+    EXPECT_EQ(before.run(before.operation(policy).value(), request, work.handler()).outcome, Outcome::fresh);
+
+    policy.key = all_parameters();
+    EXPECT_EQ(engine_on(store).operation(policy).error().code(), "key-rule-changed");
+    policy.has_only_arguments = true;
+    const Engine after = engine_on(store);
+    EXPECT_EQ(after.run(after.operation(policy).value(), request, work.handler()).outcome, Outcome::replayed);
+}
+
 TEST(EarlierRecords, a_previous_name_with_another_key_rule_is_refused) {
     const auto store = memory::store();
     run_once(engine_on(store), policy_of("pay"), Counting().handler());

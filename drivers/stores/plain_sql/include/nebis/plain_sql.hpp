@@ -87,7 +87,7 @@ public:
 
 struct Options {
     bool create_schema = false;  ///< create missing tables when the store is verified or opened
-    /// Refuse a MySQL or MariaDB server that acknowledges commits before they are on disk.
+    /// Refuse a MySQL, MariaDB or H2 server that acknowledges commits before they are on disk.
     bool require_durable_commits = true;
     /// Accept a MySQL or MariaDB server that replicates from another one, if it is not read-only.
     bool allow_writable_replica = false;

@@ -57,14 +57,13 @@ class H2DurabilityTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"before", "inside"})
-    void theApplicationsCommitIsInTheFileAfterARestart(String claim, CapturedOutput log) {
+    void theApplicationsCommitIsInTheFileAfterARestart(String claim) {
         String[] properties = {Shop.AUTO, "name=records", "nebis.idempotent.operations.pay.mode=atomic",
             "nebis.idempotent.operations.pay.claim=" + claim};
         Shop.start(Databases.hikari(url("shop"), 2), properties).close();
         try (Shop shop = Shop.start(Databases.hikari(url("shop"), 2), properties)) {
             shop.orders().pay("a");
             assertThat(statusesInFile(shop)).containsExactly(Shop.SUCCESS);
-            assertThat(log).doesNotContain("can lose records");
         }
     }
 
@@ -80,12 +79,9 @@ class H2DurabilityTest {
     }
 
     @Test
-    void aUserWithoutAdminRightsGetsAWarning(CapturedOutput log) {
-        try (Shop shop = Shop.start(poolOfClerk(""), Shop.AUTO)) {
-            shop.assertWorks();
-            assertThat(shop.usesJdbc()).isTrue();
-            Shop.await().untilAsserted(() -> assertThat(log).contains("can lose records", "ADMIN TRUE"));
-        }
+    void aUserWithoutAdminRightsIsRefused() {
+        assertThatThrownBy(() -> Shop.start(poolOfClerk(""), Shop.AUTO).close())
+                .hasStackTraceContaining("can lose committed transactions").hasStackTraceContaining("ADMIN TRUE");
     }
 
     @Test
