@@ -157,7 +157,7 @@ std::string lease_json(const LeaseAdvice& lease) {
 }  // namespace
 
 std::string UnknownCause::summary() const {
-    if (kind == "exception") return "The handler threw " + exception_type + ".";
+    if (kind == "exception" && !exception_type.empty()) return "The handler threw " + exception_type + ".";
     if (kind == "upstream-failure") return "The upstream failed after the request was sent.";
     if (kind == "lost-owner") return "The instance stopped renewing its lease: it crashed, hung or lost the store.";
     return "The attempt ended without a known outcome. Its instance's log has the cause.";

@@ -67,7 +67,7 @@ final class AttemptResults {
         this.method = method;
         this.invocation = invocation;
         writes = new AttemptWrites(method, method.contract().watchesWrites() ? watch : null);
-        outside = new OutsideEffects(method, writes);
+        outside = new OutsideEffects(method, writes, invocation.request());
         stepCall = invocation.stepCall();
         steps = method.steps().isEmpty() ? null : new CalledSteps();
     }
@@ -315,10 +315,10 @@ final class AttemptResults {
             return end.encoded().with(certainty);
         }
         TransactionEnd transaction = end.facts().transaction();
-        if (transaction == TransactionEnd.UNDECIDED && decision.reason() != Reason.DECLARATION) {
-            return failed(certainty, "it is not known whether the transaction committed");
-        }
         Result encoded = end.encoded();
+        if (transaction == TransactionEnd.UNDECIDED && decision.reason() != Reason.DECLARATION) {
+            return failed(certainty, "it is not known whether the transaction committed", encoded.exceptionTypes());
+        }
         boolean isExceptionOfStep = stepCall != null && ExceptionCodec.isException(encoded.response());
         if (encoded.certainty() != Certainty.DONE || certainty == Certainty.DONE || isExceptionOfStep) {
             return encoded.with(certainty);
@@ -327,11 +327,11 @@ final class AttemptResults {
         String text = !transaction.keepsValue() ? "the transaction was rolled back"
                 : certainty == Certainty.NOT_EXECUTED ? "the method had no effect"
                 : "the method returned the status " + encoded.response().status();
-        return carrying(failed(certainty, text), () -> encoded);
+        return carrying(failed(certainty, text, List.of()), () -> encoded);
     }
 
-    private Result failed(Certainty certainty, String text) {
-        return new Result(certainty, Result.failed(certainty, text).response(), false, List.of(), 0,
+    private Result failed(Certainty certainty, String text, List<String> exceptionTypes) {
+        return new Result(certainty, Result.failed(certainty, text).response(), false, exceptionTypes, 0,
                 method.classifier().engineFlags());
     }
 

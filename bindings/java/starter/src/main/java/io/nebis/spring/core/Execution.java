@@ -31,6 +31,12 @@ public interface Execution {
     /** Returns a new copy of what {@link #proceed} runs, or null if the other interceptors have already started. */
     MethodInvocation copyOfInvocation();
 
+    /** Makes this the thread's attempt, and watches its writes, until the result is run. */
+    Runnable occupyThread();
+
+    /** The method's own transaction has committed. Only its callbacks follow. */
+    void committed();
+
     /** Runs {@link #proceed} and finishes the call with its value or exception; for a future, when it completes. */
     Object proceedAndFinish() throws Throwable;
 

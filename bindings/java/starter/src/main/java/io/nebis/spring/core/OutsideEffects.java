@@ -7,6 +7,8 @@ import io.nebis.spring.effects.DeclaredEffects;
 import io.nebis.spring.effects.Progress;
 import io.nebis.spring.support.AttemptsBeforeEffect;
 import io.nebis.spring.support.CallingAttempt;
+import io.nebis.spring.web.CurrentRequest;
+import io.nebis.spring.web.InboundRequest;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
@@ -20,9 +22,12 @@ final class OutsideEffects implements CallingAttempt, AttemptsBeforeEffect.Attem
     private final ProtectedMethod method;
     private final AttemptWrites writes;
     private final AtomicReference<Start> start;
+    /** Identifies the request of a method with {@code marksEffectStart}, or is null. */
+    private final Object request;
     private volatile Object caller;
 
-    OutsideEffects(ProtectedMethod method, AttemptWrites writes) {
+    OutsideEffects(ProtectedMethod method, AttemptWrites writes, InboundRequest inbound) {
+        request = method.annotation().marksEffectStart() ? inbound.notes() : null;
         this.writes = writes;
         this.method = method;
         start = new AtomicReference<>(method.annotation().marksEffectStart() ? Start.PENDING : Start.STARTED);
@@ -43,6 +48,12 @@ final class OutsideEffects implements CallingAttempt, AttemptsBeforeEffect.Attem
         if (method.annotation().marksEffectStart()) {
             AttemptsBeforeEffect.remove(this);
         }
+    }
+
+    @Override
+    public boolean mayOwnThisThread() {
+        Object ofThread = CurrentRequest.get().notes();
+        return ofThread == null || ofThread == request;
     }
 
     @Override

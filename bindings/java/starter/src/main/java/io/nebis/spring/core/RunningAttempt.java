@@ -8,6 +8,7 @@ import io.nebis.jni.Response;
 import io.nebis.jni.Result;
 import io.nebis.spring.OutcomeUnknownException;
 import io.nebis.spring.StepFault;
+import io.nebis.spring.effects.DeclaredEffects;
 import io.nebis.spring.effects.Effects;
 import io.nebis.spring.effects.Writes;
 import io.nebis.spring.method.IdempotentMethod;
@@ -18,6 +19,7 @@ import io.nebis.spring.rules.Facts;
 import io.nebis.spring.rules.Facts.Circumstance;
 import io.nebis.spring.rules.Facts.TransactionEnd;
 import io.nebis.spring.steps.StepCall;
+import io.nebis.spring.support.CallingAttempt;
 import io.nebis.spring.support.CurrentAttempt;
 import io.nebis.spring.web.ControllerExchange;
 import java.lang.ref.Cleaner;
@@ -54,6 +56,10 @@ final class RunningAttempt implements Execution, AttemptContext {
     /** Set if the attempt begins in the inner advice. */
     private final MethodInvocation inner;
     private final CompletableFuture<Void> released = new CompletableFuture<>();
+    /** The attempt that has called the method, or null. */
+    private volatile Object caller;
+    /** No retry of this method repeats what follows the commit of its own transaction. */
+    private volatile boolean hasCommitted;
     private volatile Object returned;
     private volatile Function<Response, Result> afterRendering;
     private Response renderedEarly;
@@ -167,6 +173,26 @@ final class RunningAttempt implements Execution, AttemptContext {
         }
         finish(returnedToFinish(value), TransactionEnd.COMMITTED);
         return value;
+    }
+
+    @Override
+    public Runnable occupyThread() {
+        if (effects != null) {
+            effects.start();
+        }
+        Object outer = CurrentAttempt.get();
+        CurrentAttempt.set(this);
+        return () -> {
+            CurrentAttempt.set(outer);
+            if (effects != null) {
+                effects.stop();
+            }
+        };
+    }
+
+    @Override
+    public void committed() {
+        hasCommitted = true;
     }
 
     /** A record that commits with the method's transaction cannot wait for Spring to render the response. */
@@ -371,7 +397,11 @@ final class RunningAttempt implements Execution, AttemptContext {
 
     @Override
     public void beforeKeyedCall(String destination) {
-        results.outsideEffects().beforeKeyedCall(destination, effects != null && effects.global().addCall());
+        if (!hasCommitted || method.effects() != DeclaredEffects.DATABASE) {
+            results.outsideEffects().beforeKeyedCall(destination, effects != null && effects.global().addCall());
+        } else if (caller instanceof CallingAttempt outer) {
+            outer.beforeKeyedCall(destination);
+        }
     }
 
     private Object enter(MethodInvocation target) throws Throwable {
@@ -380,13 +410,11 @@ final class RunningAttempt implements Execution, AttemptContext {
             released.join();
             return method.run(invocation, target);
         }
-        if (effects != null) {
-            effects.start();
-        }
-        Object outer = CurrentAttempt.get();
-        CurrentAttempt.set(this);
+        hasCommitted = false;
+        caller = CurrentAttempt.get();
+        Runnable leave = occupyThread();
         try {
-            results.enteredFrom(outer);
+            results.enteredFrom(caller);
             invocation.refuseIfExpired(call);
             results.starting();
             CrashHooks hooks = method.crashHooks();
@@ -402,10 +430,7 @@ final class RunningAttempt implements Execution, AttemptContext {
             results.threw(t);
             throw t;
         } finally {
-            CurrentAttempt.set(outer);
-            if (effects != null) {
-                effects.stop();
-            }
+            leave.run();
         }
     }
 

@@ -141,17 +141,14 @@ final class AtomicAttempt {
     }
 
     private Object runClaimed(MethodInvocation invocation, TransactionStatus status) throws Throwable {
-        try {
-            Object value = runAndFinish(invocation, status);
-            if (state instanceof Separate separate) {
-                separate.attempt().methodReturned(value);
-            }
-            return value;
-        } finally {
-            if (ownsTransaction) {
-                DeferredWrites.watchCommit(execution.effects().orElseThrow());
-            }
+        if (ownsTransaction) {
+            CommitCallbacks.follow(execution);
         }
+        Object value = runAndFinish(invocation, status);
+        if (state instanceof Separate separate) {
+            separate.attempt().methodReturned(value);
+        }
+        return value;
     }
 
     private Object runAndFinish(MethodInvocation invocation, TransactionStatus status) throws Throwable {

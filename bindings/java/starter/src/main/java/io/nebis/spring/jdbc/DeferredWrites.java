@@ -1,18 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.jdbc;
 
-import io.nebis.spring.effects.Effects;
 import io.nebis.spring.support.Wrappers;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicBoolean;
-import org.springframework.core.Ordered;
 import org.springframework.transaction.NoTransactionException;
 import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.interceptor.TransactionAspectSupport;
-import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/** Lets the watch of a declared method see the writes that JPA, MyBatis and transaction callbacks would make later. */
+/** Lets the watch of a declared method see the writes that JPA and MyBatis would make later. */
 final class DeferredWrites {
     private DeferredWrites() { }
 
@@ -37,33 +33,5 @@ final class DeferredWrites {
                 Wrappers.property(statements, "flushStatements");
             }
         }
-    }
-
-    /** Watches the commit of the method's own transaction with its callbacks. Call it after the method. */
-    static void watchCommit(Effects effects) {
-        if (!TransactionSynchronizationManager.isSynchronizationActive()) {
-            return;
-        }
-        AtomicBoolean watching = new AtomicBoolean();
-        TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
-            @Override
-            public int getOrder() {
-                return Ordered.HIGHEST_PRECEDENCE;
-            }
-
-            @Override
-            public void beforeCommit(boolean readOnly) {
-                watching.set(true);
-                effects.start();
-            }
-        });
-        TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
-            @Override
-            public void afterCompletion(int status) {
-                if (watching.get()) {
-                    effects.stop();
-                }
-            }
-        });
     }
 }

@@ -67,6 +67,9 @@ final class ExecuteAttempt {
         if (effects != null && StringUtils.hasLength(globalId) && !globalId.equals(callersGlobalId)) {
             effects.global().adopt(globalId);
         }
+        if (owns) {
+            CommitCallbacks.follow(execution);
+        }
         try {
             Object value = invocation.proceed();
             if (owns || effects != null && watch != null) {
@@ -83,10 +86,6 @@ final class ExecuteAttempt {
                 flushForCaller(failure);
             }
             throw failure;
-        } finally {
-            if (effects != null && owns) {
-                DeferredWrites.watchCommit(effects);
-            }
         }
     }
 

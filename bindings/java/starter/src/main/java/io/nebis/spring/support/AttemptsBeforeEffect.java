@@ -11,7 +11,7 @@ import org.apache.commons.logging.LogFactory;
 
 /**
  * The running attempts that have not marked the start of their effect. A mark on a thread without an attempt may be
- * meant for any of them, so it counts for all.
+ * meant for any attempt of that thread's request, so it counts for those. Without a request, it counts for all.
  */
 public final class AttemptsBeforeEffect {
     private static final Log LOG = LogFactory.getLog(AttemptsBeforeEffect.class);
@@ -20,6 +20,9 @@ public final class AttemptsBeforeEffect {
 
     /** One of them. */
     public interface Attempt {
+        /** Returns false if this thread works for another request. */
+        boolean mayOwnThisThread();
+
         /** Its effect may have started. It does not throw, because the effect may be another's. */
         void suspectStart();
     }
@@ -35,11 +38,11 @@ public final class AttemptsBeforeEffect {
     }
 
     public static void markAll() {
-        List<Attempt> all = copy();
+        List<Attempt> all = copy().stream().filter(Attempt::mayOwnThisThread).toList();
         if (!all.isEmpty() && !WARNED.getAndSet(true)) {
             LOG.warn("markEffectStart() was called on a thread that runs no protected method. It therefore counts for "
-                    + "every running method with marksEffectStart, whose failure then holds its key. Call it before "
-                    + "you pass the work to another thread.");
+                    + "every running method with marksEffectStart, unless the thread has another request. Their failure "
+                    + "then holds their keys. Call it before you pass the work to another thread.");
         }
         all.forEach(Attempt::suspectStart);
     }
