@@ -93,8 +93,8 @@ std::string first_yaml(const InitFlags& flags) {
 
 std::string first_properties(const InitFlags& flags) {
     std::string text =
-        "# Which returned values are failures, such as #result.code != 200. All others are replayed.\n"
-        "nebis.idempotent.failure-expression=none\n";
+        "# If your methods return failures, say which values those are. All others are replayed.\n"
+        "# nebis.idempotent.failure-expression=#result.code != 200\n";
     text += flags.store.empty() ? "# Nebis creates its tables in the application's database.\n"
                                 : "# The store for the records. All instances must share it.\n"
                                   "nebis.idempotent.datasources.primary.url=" +

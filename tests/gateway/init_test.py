@@ -103,9 +103,12 @@ class Init(GatewayTest):
         self.init("gateway", "--upstream", self.service.url, "--header", "Authorization: Bearer a", code=2)
         self.assertEqual(list(self.folder.iterdir()), [])
 
-    def test_the_tutorials_show_what_it_writes(self):
-        for kind, page in ("cpp", "tutorial.md"), ("spring", "spring-tutorial.md"):
-            self.assertIn(self.init(kind, "--print"), (HERE.parents[1] / "docs" / page).read_text())
+    def test_the_tutorial_shows_what_it_writes(self):
+        self.assertIn(self.init("cpp", "--print"), (HERE.parents[1] / "docs" / "tutorial.md").read_text())
+
+    def test_it_does_not_declare_that_no_method_returns_a_failure(self):
+        settings = [line for line in self.init("spring", "--print").splitlines() if not line.startswith("#")]
+        self.assertEqual(settings, ["nebis.idempotent.datasources.primary.create-schema=true"])
 
 
 if __name__ == "__main__":

@@ -11,6 +11,7 @@ nebis:
   idempotent:
     datasources.primary: {driver: sqlite, path: "${shop.name}.db", create-schema: true}
     instance: compat-lower-defaults
+    record-expire-hours: 24
     lock-expire-millis: 30s
     budget-millis: 15s
     limits.start-timeout-millis: 60s

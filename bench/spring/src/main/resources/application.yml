@@ -20,6 +20,7 @@ nebis:
   idempotent:
     effects: database
     failure-expression: none
+    record-expire-hours: 24
     datasources:
       primary:
         create-schema: true

@@ -18,4 +18,5 @@ sa-token:
   is-print: false
 
 nebis.idempotent.datasources.primary.create-schema: true
+nebis.idempotent.record-expire-hours: 24
 nebis.idempotent.failure-expression: "#result.code != 200"

@@ -23,6 +23,7 @@ seata:
 nebis:
   idempotent:
     failure-expression: none
+    record-expire-hours: 24
     datasources:
       primary:
         create-schema: true

@@ -7,6 +7,7 @@ management:
 spring.sql.init.mode: always
 nebis.idempotent:
   failure-expression: none
+  record-expire-hours: 24
   datasources.primary.create-schema: true
 ---
 spring:

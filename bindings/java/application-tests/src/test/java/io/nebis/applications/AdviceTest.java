@@ -102,13 +102,13 @@ class AdviceTest {
         }
 
         @CircuitBreaker(name = "bank", fallbackMethod = "fallback")
-        @Idempotent
+        @Idempotent(settings = "key-rule=all-parameters")
         public int charge(String key) {
             return run();
         }
 
         @CircuitBreaker(name = "stock", fallbackMethod = "fallback")
-        @Idempotent(effects = "database")
+        @Idempotent(effects = "database", settings = "key-rule=all-parameters")
         public int reserve(String key) {
             return run();
         }
@@ -117,12 +117,12 @@ class AdviceTest {
             return -1;
         }
 
-        @Idempotent(effects = "database", duplicateHandler = "return")
+        @Idempotent(effects = "database", duplicateHandler = "return", settings = "key-rule=all-parameters")
         public void settle(String key) {
             run();
         }
 
-        @Idempotent
+        @Idempotent(settings = "key-rule=all-parameters")
         public void later(String key) {
             run();
         }

@@ -29,6 +29,7 @@ record App(ConfigurableApplicationContext context) implements AutoCloseable {
     static final String MYSQL = "jdbc:mysql://" + System.getenv("NEBIS_TEST_MYSQL") + "/app";
     static final String POSTGRES = "jdbc:postgresql://" + System.getenv("NEBIS_TEST_POSTGRES") + "/postgres";
 
+    private static final String RETENTION = "nebis.idempotent.record-expire-hours=24";
     private static final HttpClient CLIENT = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
     @EnableAutoConfiguration
@@ -36,15 +37,22 @@ record App(ConfigurableApplicationContext context) implements AutoCloseable {
 
     /** Starts the beans on PostgreSQL, without the example's configuration file. */
     static App start(List<Class<?>> beans, String... properties) {
-        return new App(builder(Defaults.class).sources(beans.toArray(Class<?>[]::new))
+        return new App(withoutRetention(beans).properties(RETENTION).properties(properties).run());
+    }
+
+    static SpringApplicationBuilder withoutRetention(List<Class<?>> beans) {
+        return common(Defaults.class).sources(beans.toArray(Class<?>[]::new))
                 .properties("spring.config.name=none", "spring.datasource.dynamic.enabled=false",
                         "spring.datasource.url=" + POSTGRES, "spring.datasource.username=app",
                         "spring.datasource.password=app-secret", "spring.datasource.hikari.minimum-idle=1",
-                        "nebis.idempotent.datasources.primary.create-schema=true")
-                .properties(properties).run());
+                        "nebis.idempotent.datasources.primary.create-schema=true");
     }
 
     static SpringApplicationBuilder builder(Class<?> application) {
+        return common(application).properties(RETENTION);
+    }
+
+    private static SpringApplicationBuilder common(Class<?> application) {
         return new SpringApplicationBuilder(application).bannerMode(Banner.Mode.OFF).registerShutdownHook(false)
                 .properties("server.port=0", "server.address=127.0.0.1", "logging.level.root=warn",
                         "sa-token.is-print=false", "mybatis-plus.global-config.banner=false",

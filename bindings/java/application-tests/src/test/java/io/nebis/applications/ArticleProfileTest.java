@@ -87,7 +87,7 @@ class ArticleProfileTest {
     }
 
     static class ChineseName {
-        @Idempotent(bizType = "下单", effects = "external")
+        @Idempotent(bizType = "下单", effects = "external", window = "5s")
         public void place(String order) { }
     }
 
@@ -96,6 +96,7 @@ class ArticleProfileTest {
         Path setUp = Files.writeString(folder.resolve("set-up.yml"),
                 Files.readString(PAGE).split("```yaml\n")[1].split("```")[0]);
         app = App.start(List.of(Orders.class, Extensions.class), "spring.config.name=original-design",
+                "nebis.idempotent.scope=caller",
                 "spring.config.import=file:" + setUp, "spring.datasource.url=" + App.MYSQL,
                 "nebis.idempotent.budget-millis=5s", "nebis.idempotent.table-name=article_records");
         jdbc = app.bean(JdbcTemplate.class);

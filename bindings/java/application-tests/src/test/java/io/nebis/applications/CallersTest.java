@@ -110,7 +110,7 @@ class CallersTest {
         }
 
         @PostMapping("/refund")
-        @Idempotent(keyExpression = "#order")
+        @Idempotent(keyExpression = "#order", scope = "caller")
         public String refund(@RequestBody String order) {
             return App.unique();
         }

@@ -44,20 +44,20 @@ abstract class FailureCases {
     @RestController
     static class Orders {
         @PostMapping("/plain")
-        @Idempotent(keyExpression = "#order")
+        @Idempotent(keyExpression = "#order", scope = "caller")
         public R<String> plain(@RequestBody String order) {
             return work.get();
         }
 
         @PostMapping("/transactional")
         @Transactional
-        @Idempotent(keyExpression = "#order")
+        @Idempotent(keyExpression = "#order", scope = "caller")
         public R<String> transactional(@RequestBody String order) {
             return work.get();
         }
 
         @PostMapping("/careful")
-        @Idempotent(keyExpression = "#order", mode = "execute")
+        @Idempotent(keyExpression = "#order", mode = "execute", scope = "caller")
         public R<String> careful(@RequestBody String order) {
             return work.get();
         }

@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.web.bind.annotation.PostMapping;
 
 /** What start-up makes of {@code failure-expression}. */
 @ExtendWith(OutputCaptureExtension.class)
@@ -37,23 +38,56 @@ class FailureDeclarationsTest {
         }
     }
 
-    @Test
-    void oneErrorNamesEachDatabaseMethodThatReturnsAValue() {
-        assertThatThrownBy(FailureDeclarationsTest::start)
-                .hasMessageContainingAll("Shop.order()", "Shop.view()", "nebis.idempotent.failure-expression=none")
-                .hasMessageNotContainingAny("note()", "charge()");
+    static class OtherShapes {
+        record Reply(String code, String msg) { }
+
+        record Country(String code) { }
+
+        @Idempotent(effects = "database", window = "1h")
+        public boolean flag(String id) {
+            return false;
+        }
+
+        @Idempotent(effects = "database", window = "1h")
+        public Reply reply(String id) {
+            return null;
+        }
+
+        @Idempotent(effects = "database", window = "1h")
+        public Country country(String id) {
+            return null;
+        }
+
+        @Idempotent(effects = "database", window = "1h")
+        public Object anything(String id) {
+            return null;
+        }
+
+        @PostMapping("/notify")
+        @Idempotent(effects = "database", keyExpression = "#payment", scope = "public")
+        public String webhook(String payment) {
+            return "fail";
+        }
     }
 
     @Test
-    void aMethodThatTheGeneralExpressionDoesNotFitStopsTheStart() {
-        assertThatThrownBy(() -> start(GENERAL))
-                .hasMessageContaining("failures: " + Shop.class.getName() + ".view().")
-                .hasMessageContaining("failureExpression = \"none\"").hasMessageContaining("no public 'code'");
+    void oneErrorNamesEachDatabaseMethodThatMayReturnAFailure() {
+        assertThatThrownBy(() -> App.start(List.of(Shop.class, OtherShapes.class)))
+                .hasMessageContainingAll("Shop.order()", "flag()", "reply()", "webhook()",
+                        "failureExpression = \"!#result\"", "nebis.idempotent.failure-expression")
+                .hasMessageNotContainingAny("view()", "note()", "charge()", "country()", "anything()");
+    }
+
+    @Test
+    void anEnvelopeOrAnOpenTypeThatTheGeneralExpressionDoesNotFitStopsTheStart() {
+        assertThatThrownBy(() -> App.start(List.of(Shop.class, OtherShapes.class), GENERAL))
+                .hasMessageContainingAll("flag()", "no public 'code'", "anything()")
+                .hasMessageNotContainingAny("order()", "view()", "country()");
     }
 
     @Test
     void theGeneralExpressionServesOnlyDatabaseMethods() {
-        try (App app = start(GENERAL, "nebis.idempotent.operations.view.failure-expression=none")) {
+        try (App app = start(GENERAL)) {
             Shop shop = app.bean(Shop.class);
             String id = App.unique();
             assertThat(shop.order(id, false)).usingRecursiveComparison().isNotEqualTo(shop.order(id, false));

@@ -167,13 +167,13 @@ class HttpReplayTest {
 
         @PostMapping("/noisy/part")
         @Idempotent(keyExpression = "#request.lines",
-                settings = {"default-noise=true", "noise=/request/lines/*/sentAt"})
+                settings = {"default-noise=true", "noise=/request/lines/*/sentAt"}, scope = "caller")
         public String part(@RequestBody Payment request) {
             return "" + RUNS.incrementAndGet();
         }
 
         @PostMapping("/noisy/body")
-        @Idempotent(keyExpression = "#request", settings = "noise=/nonce")
+        @Idempotent(keyExpression = "#request", settings = "noise=/nonce", scope = "caller")
         public String body(@RequestBody Map<String, Object> request) {
             return "" + RUNS.incrementAndGet();
         }

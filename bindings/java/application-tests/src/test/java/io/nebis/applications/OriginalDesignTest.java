@@ -176,6 +176,7 @@ class OriginalDesignTest {
     @BeforeAll
     static void start(CapturedOutput output) {
         app = App.start(List.of(Orders.class, Bookings.class, FailureLog.class, RetryArithmetic.class),
+                "nebis.idempotent.scope=caller",
                 "spring.config.name=original-design", "spring.datasource.url=" + App.MYSQL,
                 "nebis.idempotent.effects=database",
                 "nebis.idempotent.failure-expression=#result.code != 200", "nebis.idempotent.budget-millis=5s",

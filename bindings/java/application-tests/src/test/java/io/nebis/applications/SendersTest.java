@@ -59,7 +59,7 @@ class SendersTest {
         }
 
         @PostMapping("/order")
-        @Idempotent(bizType = "sendersOrder", keyExpression = "#body['order']")
+        @Idempotent(bizType = "sendersOrder", keyExpression = "#body['order']", scope = "caller")
         public String order(@RequestBody Map<String, String> body) {
             return run(body);
         }

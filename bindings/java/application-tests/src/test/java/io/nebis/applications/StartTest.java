@@ -74,7 +74,7 @@ class StartTest {
         try (var context = new SpringApplicationBuilder(Starter.class, Tickets.class).web(WebApplicationType.NONE)
                 .initializers(starting -> beans.forEach((bean, source) ->
                         ((GenericApplicationContext) starting).registerBean(bean, DataSource.class, () -> source)))
-                .properties("spring.config.name=none", App.EXTERNAL,
+                .properties("spring.config.name=none", App.EXTERNAL, "nebis.idempotent.record-expire-hours=24",
                         "nebis.idempotent.datasources.primary.create-schema=true",
                         "nebis.idempotent.table-name=start_" + UUID.randomUUID().toString().substring(0, 8),
                         "nebis.idempotent.service=s" + UUID.randomUUID().toString().substring(0, 8),

@@ -73,7 +73,7 @@ class UpgradedApplication {
 
     @PostMapping("/keyed")
     @Transactional
-    @Idempotent(bizType = "upgraded.keyed", keyExpression = "#order.id")
+    @Idempotent(bizType = "upgraded.keyed", keyExpression = "#order.id", scope = "caller")
     public ResponseEntity<Receipt> keyed(@RequestBody Order order) {
         return ResponseEntity.status(201).body(new Receipt(RUNS.incrementAndGet(), order.amount()));
     }

@@ -130,11 +130,15 @@ class ChoiceTest {
     }
 
     @Test
-    void anUnsupportedH2KeepsRecordsInMemory(CapturedOutput log) {
-        try (Shop shop = Shop.start(Databases.hikari(Databases.url("h2") + ";MODE=Oracle", 2), Shop.AUTO)) {
+    void anUnsupportedH2KeepsRecordsInMemoryOnlyIfItsRowsAreThere(CapturedOutput log, @TempDir Path folder) {
+        try (Shop shop = Shop.start(Databases.hikari(Databases.url("h2") + ";MODE=Oracle", 2), Shop.AUTO,
+                "logging.level.io.nebis=info")) {
             shop.assertWorks();
             assertThat(log).contains("Records are kept in memory", "the mode ORACLE");
         }
+        assertThatThrownBy(() -> Shop.start(Databases.hikari("jdbc:h2:" + folder.resolve("shop") + ";MODE=Oracle", 2),
+                Shop.AUTO).close()).hasStackTraceContaining("cannot hold Nebis's records")
+                .hasStackTraceContaining("the mode ORACLE");
     }
 
     @Test

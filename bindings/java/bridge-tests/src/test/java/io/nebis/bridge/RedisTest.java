@@ -94,6 +94,7 @@ class RedisTest {
         SpringApplicationBuilder builder = new SpringApplicationBuilder(Shop.Starter.class, Shop.Orders.class,
                 Bundles.class).bannerMode(Banner.Mode.OFF).registerShutdownHook(false)
                 .properties("nebis.connections=application", "nebis.idempotent.scope=public",
+                        "nebis.idempotent.record-expire-hours=24",
                         "nebis.idempotent.service=shop", "nebis.idempotent.key-prefix=" + prefix,
                         "nebis.idempotent.limits.start-timeout-millis=60s", "nebis.idempotent.budget-millis=20s",
                         "nebis.idempotent.lock-expire-millis=60s", "nebis.idempotent.limits.local-cache-bytes=0",

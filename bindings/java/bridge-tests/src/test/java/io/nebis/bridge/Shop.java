@@ -88,7 +88,8 @@ record Shop(ConfigurableApplicationContext context) implements AutoCloseable {
                         "nebis.idempotent.datasources.primary.create-schema=true", "nebis.idempotent.scope=public",
                         "nebis.idempotent.table-name=${name}", "nebis.idempotent.service=${name}",
                         "nebis.idempotent.lock.driver=none", "nebis.idempotent.limits.start-timeout-millis=60s",
-                        "nebis.idempotent.lock-expire-millis=30s", "nebis.idempotent.budget-millis=20s")
+                        "nebis.idempotent.lock-expire-millis=30s", "nebis.idempotent.budget-millis=20s",
+                        "nebis.idempotent.record-expire-hours=24")
                 .properties(properties).run());
     }
 

@@ -80,7 +80,7 @@ class TripsTest {
                 .registerShutdownHook(false)
                 .properties("spring.datasource.url=" + Databases.url(server, database.address()),
                         "spring.datasource.username=app", "spring.datasource.password=app-secret",
-                        "spring.datasource.hikari.maximum-pool-size=4",
+                        "spring.datasource.hikari.maximum-pool-size=4", "nebis.idempotent.record-expire-hours=24",
                         "spring.data.redis.url=redis://nebis-lock:lock-secret@" + redis.address(),
                         "nebis.idempotent.datasources.primary.create-schema=true",
                         "nebis.idempotent.table-name=" + name, "nebis.idempotent.service=" + name,

@@ -52,6 +52,7 @@ object App {
                 "server.port=0", "server.address=127.0.0.1", "logging.level.root=warn",
                 "spring.r2dbc.url=r2dbc:$DATABASE", "spring.r2dbc.pool.initial-size=1",
                 "nebis.idempotent.service=shop", "nebis.idempotent.scope=public",
+                "nebis.idempotent.record-expire-hours=24",
                 "nebis.idempotent.datasources.primary.driver=memory", "nebis.idempotent.scheduler-interval-millis=100",
                 "nebis.idempotent.lock-expire-millis=60s", "nebis.idempotent.budget-millis=20s")
 

@@ -21,7 +21,8 @@ interface Bank {
 @Service
 class Payments(private val bank: Bank) {
     // [pay]
-    @Idempotent(bizType = "pay", effects = Effects.EXTERNAL, keyExpression = "#order.id", scope = Scope.CALLER)
+    @Idempotent(bizType = "pay", effects = Effects.EXTERNAL, keyExpression = "#order.id", scope = Scope.CALLER,
+            recordExpireHours = 72)
     suspend fun pay(order: Order): Receipt {
         val running = coroutineContext[ReactorContext]?.context?.get(IdempotentContext::class.java)
         return bank.charge(order, running?.attempt()?.traceId())

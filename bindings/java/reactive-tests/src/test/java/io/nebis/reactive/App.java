@@ -49,7 +49,7 @@ final class App {
         return new SpringApplicationBuilder(beans).sources(Defaults.class).bannerMode(Banner.Mode.OFF).properties(
                 "server.port=0", "server.address=127.0.0.1", "logging.level.root=warn", "sa-token.is-print=false",
                 "spring.r2dbc.url=r2dbc:" + DATABASE, "spring.r2dbc.pool.initial-size=1",
-                "nebis.idempotent.service=shop",
+                "nebis.idempotent.service=shop", "nebis.idempotent.record-expire-hours=24",
                 "nebis.idempotent.lock-expire-millis=60s", "nebis.idempotent.budget-millis=20s");
     }
 

@@ -62,7 +62,7 @@ class Payments {
         return Work.run(id);
     }
 
-    @Idempotent(mode = "execute")
+    @Idempotent(mode = "execute", settings = "key-rule=all-parameters")
     public Mono<String> payRemotely(String id) {
         return Work.run(id);
     }

@@ -61,7 +61,7 @@ class SendersTest {
         }
 
         @PostMapping("/order")
-        @Idempotent(bizType = "sendersOrder", keyExpression = "#body['order']")
+        @Idempotent(bizType = "sendersOrder", keyExpression = "#body['order']", scope = "caller")
         public Mono<String> order(@RequestBody Map<String, String> body) {
             return run(body);
         }

@@ -108,7 +108,8 @@ class Shop {
     }
 
     @PostMapping("/resolved")
-    @Idempotent(bizType = "resolved", effects = "external", keyExpression = "#order.id", outcomeResolver = "bank")
+    @Idempotent(bizType = "resolved", effects = "external", keyExpression = "#order.id", outcomeResolver = "bank",
+            scope = "caller")
     public Mono<String> resolved(@RequestBody Order order) {
         return Work.run(order.id());
     }

@@ -93,14 +93,15 @@ public class Mistaken {
 
     @PostMapping("/clockInKey")
     @Transactional
-    @Idempotent(bizType = "clockInKey", effects = "database", keyExpression = "#order + T(System).nanoTime()")
+    @Idempotent(bizType = "clockInKey", effects = "database", keyExpression = "#order + T(System).nanoTime()",
+            scope = "caller")
     public void clockInKey(@RequestParam String order) {
         services.save(order);
     }
 
     @PostMapping("/wideKey")
     @Transactional
-    @Idempotent(bizType = "wideKey", effects = "database", keyExpression = "#order.length()")
+    @Idempotent(bizType = "wideKey", effects = "database", keyExpression = "#order.length()", scope = "caller")
     public void wideKey(@RequestParam String order) {
         services.save(order);
     }

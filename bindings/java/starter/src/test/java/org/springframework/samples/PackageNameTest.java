@@ -12,7 +12,7 @@ import org.springframework.beans.factory.support.RootBeanDefinition;
 /** Applications that began as one of Spring's samples keep its package. */
 class PackageNameTest {
     static class Visits {
-        @Idempotent(effects = "database")
+        @Idempotent(effects = "database", settings = "key-rule=all-parameters")
         public void book(long id) { }
     }
 

@@ -41,6 +41,7 @@ public class Application {
         SpringApplicationBuilder builder = new SpringApplicationBuilder(Application.class).bannerMode(Banner.Mode.OFF)
                 .properties("logging.level.root=warn", "url=" + server.url(),
                         "nebis.idempotent.effects=database", "nebis.idempotent.failure-expression=none",
+                        "nebis.idempotent.record-expire-hours=24",
                         // The JDBC and JPA tests share most cases, so these run on both kinds of connection.
                         "nebis.connections=" + (jpa ? "application" : "native"),
                         "spring.data.jpa.repositories.enabled=false",

@@ -48,7 +48,7 @@ class EntityValuesTest {
         @PersistenceContext
         private EntityManager entities;
 
-        @Idempotent
+        @Idempotent(settings = "key-rule=all-parameters")
         @Transactional
         public Category loadedProxy(UUID key) {
             Category category = entities.getReference(Category.class, 2L);
@@ -56,7 +56,7 @@ class EntityValuesTest {
             return category;
         }
 
-        @Idempotent
+        @Idempotent(settings = "key-rule=all-parameters")
         @Transactional
         public Category lazy(UUID key) {
             return entities.find(Category.class, 2L);

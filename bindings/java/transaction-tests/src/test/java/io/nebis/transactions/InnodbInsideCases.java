@@ -11,13 +11,14 @@ import org.springframework.transaction.annotation.Transactional;
 /** For MariaDB and MySQL, with JdbcTemplate's transaction manager. */
 abstract class InnodbInsideCases extends InsideCases {
     public static class NotTransactional {
-        @Idempotent(bizType = "wrong", settings = "claim=inside")
+        @Idempotent(bizType = "wrong",
+                settings = {"claim=inside", "key-rule=all-parameters"})
         public void run(String key) {
         }
     }
 
     public static class Plain {
-        @Idempotent(bizType = "plain")
+        @Idempotent(bizType = "plain", settings = "key-rule=all-parameters")
         @Transactional
         public void run(String key) {
         }

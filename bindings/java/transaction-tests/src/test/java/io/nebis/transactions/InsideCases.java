@@ -82,7 +82,7 @@ abstract class InsideCases {
                         "spring.autoconfigure.exclude="
                                 + (withJpa ? "" : HibernateJpaAutoConfiguration.class.getName()));
         List<String> all = new ArrayList<>(List.of("table-name=inside_record", "datasources.primary.create-schema=true",
-                "effects=database", "failure-expression=none",
+                "effects=database", "failure-expression=none", "record-expire-hours=24",
                 "local-cache-millis=0", "lock-expire-millis=60s", "budget-millis=20s",
                 "wait-millis=60s", "scope=public", "limits.start-timeout-millis=60s"));
         // Waiting duplicates poll with a deadline of one second, which a busy machine can miss.

@@ -26,20 +26,20 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 /** With JDBC's own transaction manager: savepoints, a second instance, and refusals at start-up. */
 abstract class JdbcCases extends CallersTransactionCases {
     public static class NotTransactional {
-        @Idempotent(bizType = "wrong", mode = "atomic")
+        @Idempotent(bizType = "wrong", mode = "atomic", settings = "key-rule=all-parameters")
         public void run(String key) {
         }
     }
 
     public static class ReadOnly {
-        @Idempotent(bizType = "wrong", mode = "atomic")
+        @Idempotent(bizType = "wrong", mode = "atomic", settings = "key-rule=all-parameters")
         @Transactional(readOnly = true)
         public void run(String key) {
         }
     }
 
     public static class RecordsElsewhere {
-        @Idempotent(bizType = "misplaced", mode = "atomic")
+        @Idempotent(bizType = "misplaced", mode = "atomic", settings = "key-rule=all-parameters")
         @Transactional
         public void run(String key) {
         }

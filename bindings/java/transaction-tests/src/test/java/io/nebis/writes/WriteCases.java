@@ -92,7 +92,7 @@ abstract class WriteCases {
                 .properties("logging.level.root=error", "spring.data.jpa.repositories.enabled=false",
                         "spring.jpa.hibernate.ddl-auto=none", "pool.url=" + url, "pool.user=" + user,
                         "pool.password=" + user + "-secret", "nebis.sql.read-only-functions=rate",
-                        "nebis.idempotent.service=writes",
+                        "nebis.idempotent.service=writes", "nebis.idempotent.record-expire-hours=24",
                         "nebis.idempotent.scope=public", "nebis.idempotent.table-name=writes_record",
                         "nebis.idempotent.datasources.primary.create-schema=true",
                         "nebis.idempotent.lock-expire-millis=60s", "nebis.idempotent.budget-millis=20s").run();

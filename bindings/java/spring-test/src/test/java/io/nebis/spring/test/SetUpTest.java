@@ -31,6 +31,7 @@ class SetUpTest {
                     TransactionAutoConfiguration.class, NebisEngineAutoConfiguration.class,
                     IdempotentConfiguration.class, LocalTransactionConfiguration.class))
             .withPropertyValues("nebis.idempotent.datasources.primary.create-schema=true",
+                    "nebis.idempotent.record-expire-hours=24",
                     "spring.datasource.hikari.maximum-pool-size=1")
             .withBean(Ledger.class);
 

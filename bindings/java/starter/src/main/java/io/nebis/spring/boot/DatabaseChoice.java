@@ -70,6 +70,7 @@ final class DatabaseChoice {
         boolean mayFallBack = driver != null && choice.allowsApplication() && !prefersNative
                 && !settings.hasAny(section, TLS_KEYS);
         connection.copyTo(settings, section);
+        createEmbeddedTables(connection);
         if (driver != null && current != null && !ownLogin) {
             settings.followLogin(section, current::login);
         }
@@ -104,31 +105,48 @@ final class DatabaseChoice {
     void useOwnUrl() {
         String url = settings.get(section + ".url");
         JdbcConnection connection = url == null ? null : JdbcConnection.ofUrl(url, settings.origin(section + ".url"));
+        if (connection != null) {
+            createEmbeddedTables(connection);
+        }
         String driver = connection == null ? null : connection.serverDriver();
         if (driver != null && !choice.hasDriver(driver)) {
             useJdbc(connection, null, choice.reasonForApplication(driver, () -> null));
         }
     }
 
-    /** Keeps the records in an embedded database if it can hold them, and otherwise in memory. */
+    private void createEmbeddedTables(JdbcConnection connection) {
+        if (connection.url().startsWith("jdbc:sqlite:")) {
+            settings.offer(section + ".create-schema", "true", "the default");
+        }
+    }
+
+    /** Keeps the records in an embedded database if it can hold them. */
     void useEmbedded(JdbcConnection connection, DataSource pool) {
-        settings.section(section).keySet().forEach(settings::remove);  // they are meant for the production database
+        // The other keys are meant for the production database.
+        settings.section(section).keySet().stream().filter(key -> !key.endsWith(".require-durable-commits"))
+                .forEach(settings::remove);
         if (pool == null || !connection.isH2() || !choice.allowsApplication()) {
-            useMemory(choice.allowsApplication() ? "it is not an H2 DataSource" : "nebis.connections is native");
+            useMemory(connection,
+                    choice.allowsApplication() ? "it is not an H2 DataSource" : "nebis.connections is native");
             return;
         }
         settings.put(section + ".create-schema", "true");
         useJdbc(connection, () -> pool, "the database is H2");
         onFailure(failure -> failure.code().matches("sql-unsupported-server|h2-(permission|readonly)"),
-                this::useMemory);
+                problem -> useMemory(connection, problem));
     }
 
-    private void useMemory(String problem) {
-        remove("create-schema");
+    /** A restart must not lose the records of rows that stay. */
+    private void useMemory(JdbcConnection connection, String problem) {
+        String key = NebisSettings.PREFIX + section;
+        if (!connection.isInMemory()) {
+            throw new NebisStartupException("The embedded database of " + connection.origin() + " cannot hold Nebis's "
+                    + "records: " + problem, "Set " + key + ".url to another database, such as jdbc:sqlite:nebis.db. "
+                    + "In tests, set " + key + ".driver=memory.");
+        }
+        remove("create-schema", "require-durable-commits");
         settings.put(section + ".driver", "memory");
-        LOG.warn("Records are kept in memory. A restart loses them, and other instances do not share them. In "
-                + "production, set {}{}.url. The embedded database cannot hold them: {}", NebisSettings.PREFIX, section,
-                problem);
+        LOG.info("Records are kept in memory, like the application's rows. Its database cannot hold them: {}", problem);
     }
 
     /** Asks a DataSource whose URL is hidden or unknown what it connects to. Returns false if that is not supported. */

@@ -148,6 +148,10 @@ final class JdbcConnection {
         return EMBEDDED.matcher(url).matches();
     }
 
+    boolean isInMemory() {
+        return url.matches("(?is)jdbc:(h2:(mem|memFS|memLZF)|hsqldb:mem|derby:memory|sqlite::memory):.*");
+    }
+
     boolean isSupported() {
         return SUPPORTED.matcher(url).matches();
     }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.boot;
 
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -10,14 +9,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.env.Environment;
 
 /** Gives the application's own connections to the data sources and the lock service for which the user named none. */
 final class SpringConnections {
-    private static final Logger LOG = LoggerFactory.getLogger(SpringConnections.class);
     private static final String PRIMARY = "primary";
     private static final Pattern SECTION = Pattern.compile("datasources\\.(.+)\\.[^.]+");
 
@@ -57,7 +53,7 @@ final class SpringConnections {
                 boolean borrowed = redis.borrow(section);
                 recordsInRedis |= borrowed;
                 if (!borrowed && driver == null) {
-                    useSqlite(section);
+                    throw askForStore(section);
                 }
             }
         }
@@ -207,7 +203,6 @@ final class SpringConnections {
                 "spring.data.mongodb.host").filter(environment::containsProperty).findFirst().orElse(null);
     }
 
-    /** A file on each machine would hide the instances' keys from each other. */
     private NebisStartupException askForMongo(String section, String property) {
         String problem = "The application's only database is MongoDB, which Nebis does not use unless it is told to.";
         String remedy = !choice.hasDriver("mongodb") ? "This platform's library has no MongoDB store, so set "
@@ -220,21 +215,16 @@ final class SpringConnections {
                 + "docs/operate/backup.md.");
     }
 
-    private void useSqlite(String section) {
+    /** A file or memory would hide the instances' keys from each other. */
+    private NebisStartupException askForStore(String section) {
         if (mongoProperty() != null) {
-            throw askForMongo(section, mongoProperty());
+            return askForMongo(section, mongoProperty());
         }
-        if (!choice.hasDriver("sqlite")) {
-            throw new NebisStartupException("Nebis has no place for its records: the application has neither a "
-                    + "DataSource nor Redis, and this platform's library has no SQLite.",
-                    "Add one of them; embedded H2 is enough for development. Or set " + NebisSettings.PREFIX + section
-                    + ".driver=memory, which loses the records at each restart.");
-        }
-        settings.put(section + ".driver", "sqlite");
-        settings.put(section + ".path", "nebis.db");
-        settings.offer(section + ".create-schema", "true", "the default");
-        LOG.warn("Records are stored in the SQLite file {}, which instances on other machines do not share. "
-                + "Set spring.datasource.url or {}{}.url to use a server.",
-                Path.of("nebis.db").toAbsolutePath(), NebisSettings.PREFIX, section);
+        String key = NebisSettings.PREFIX + section;
+        return new NebisStartupException("Nebis has no place for its records: the application has neither a "
+                + "DataSource nor Redis.", "Add one of them, or set " + key + ".url to a database that all instances "
+                + "share." + (!choice.hasDriver("sqlite") ? "" : " A single instance can use " + key
+                + ".url=jdbc:sqlite:nebis.db, where an earlier release has kept its records.") + " In tests, set " + key
+                + ".driver=memory.");
     }
 }

@@ -57,7 +57,8 @@ public final class EntryPointChecks {
                 + "keyFromHeader to the event's id";
     }
 
-    private static boolean isStreamConsumer(IdempotentMethod method) {
+    /** Returns whether Spring Cloud Stream may call the method for a message. */
+    public static boolean isStreamConsumer(IdempotentMethod method) {
         return List.of("accept", "apply").contains(method.method().getName()) && !method.isStep()
                 && Supertypes.include(method.targetClass(), FUNCTIONS)
                 && ClassUtils.isPresent(STREAM, method.targetClass().getClassLoader());

@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.springframework.context.annotation.Bean;
@@ -28,8 +29,8 @@ public final class StartupChecks {
 
     private StartupChecks() { }
 
-    /** Returns the {@code @Idempotent} methods of a bean's class, or throws for one that a proxy cannot protect. */
-    public static List<Method> protectedMethods(Class<?> type) {
+    /** Returns the {@code @Idempotent} methods of a bean's class, and refuses those that a proxy cannot protect. */
+    public static List<Method> protectedMethods(Class<?> type, Consumer<IdempotentException> refusals) {
         List<Method> methods = new ArrayList<>();
         if (Proxy.isProxyClass(type) || !AnnotationUtils.isCandidateClass(type, Idempotent.class)) {
             return methods;
@@ -40,11 +41,15 @@ public final class StartupChecks {
             if (annotation == null) {
                 continue;
             }
-            checkInterceptable(method, type);
-            if (annotation.bizType().isEmpty() && !unnamed.add(method.getName())) {
-                throw refusal(method, "its overloads would share their records; give each its own bizType", null);
+            String fault = fault(method, type);
+            if (fault == null && annotation.bizType().isEmpty() && !unnamed.add(method.getName())) {
+                fault = "its overloads would share their records; give each its own bizType";
             }
-            methods.add(method);
+            if (fault == null) {
+                methods.add(method);
+            } else {
+                refusals.accept(refusal(method, fault, null));
+            }
         }
         for (SelfInvocations.Call call : SelfInvocations.find(type, methods)) {
             LOG.warn(call.caller() + " calls " + describe(call.callee()) + " on 'this', so @Idempotent does NOT "

@@ -7,19 +7,38 @@ import io.nebis.spring.effects.DataSourceWatcher;
 import io.nebis.spring.json.ArgumentJson;
 import io.nebis.spring.json.ValueJson;
 import io.nebis.spring.key.ExpressionContext;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.SpringBootConfiguration;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.core.env.Environment;
 import org.springframework.expression.EvaluationContext;
+import org.springframework.util.ClassUtils;
 
 /** What all protected methods of an application share. */
 record Collaborators(ConfigurableBeanFactory beans, NativeEngine engine, ApplicationSettings settings,
                      List<TransactionStrategy> strategies, Callers callers, ArgumentJson argumentJson,
-                     ValueJson valueJson, EvaluationContext expressions, DataSourceWatcher dataSources) {
-    static Collaborators find(ConfigurableBeanFactory beans) {
+                     ValueJson valueJson, EvaluationContext expressions, DataSourceWatcher dataSources,
+                     List<String> identity) {
+    static Collaborators find(ConfigurableListableBeanFactory beans) {
         return new Collaborators(beans, beans.getBean(NativeEngine.class), beans.getBean(ApplicationSettings.class),
                 beans.getBeanProvider(TransactionStrategy.class).orderedStream().toList(), new Callers(beans),
                 new ArgumentJson(), ValueJson.of(beans), ExpressionContext.of(beans),
-                beans.getBean(DataSourceWatcher.class));
+                beans.getBean(DataSourceWatcher.class), identityOf(beans));
+    }
+
+    /** Returns the settings by which the engine tells this application from others. */
+    private static List<String> identityOf(ConfigurableListableBeanFactory beans) {
+        String program = Arrays.stream(beans.getBeanDefinitionNames())
+                .filter(name -> !beans.getBeanDefinition(name).isAbstract()).map(name -> beans.getType(name, false))
+                .filter(Objects::nonNull).map(ClassUtils::getUserClass)
+                .filter(type -> AnnotatedElementUtils.isAnnotated(type, SpringBootConfiguration.class))
+                .map(Class::getName).findFirst().orElse("");
+        return List.of("program=" + program,
+                "application=" + beans.getBean(Environment.class).getProperty("spring.application.name", ""));
     }
 
     /** Returns the bean that a setting names or, if it is not set, the only bean of the type. Otherwise null. */

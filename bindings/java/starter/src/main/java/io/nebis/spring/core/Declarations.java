@@ -18,7 +18,6 @@ final class Declarations {
 
     /** Throws for a missing declaration, and warns of a doubtful one. */
     static void check(List<ProtectedMethod> methods) {
-        checkFailures(methods.stream().filter(method -> method.successRule().needsExpression()).toList());
         checkStepEnvelopes(methods.stream().filter(step -> step.successRule().envelopeExpression() != null).toList());
         warnOfEnvelopes(methods.stream().filter(method -> method.successRule().looksLikeEnvelope()).toList());
         warnOfGlobalFailures(methods.stream()
@@ -59,22 +58,6 @@ final class Declarations {
         LOG.warn("The general retryable-exceptions or exception classifier frees no key of these methods once an "
                 + "effect may have happened: " + names + ". If it does prove that a method had no effect, give it to "
                 + "that operation, as in " + lines);
-    }
-
-    private static void checkFailures(List<ProtectedMethod> undeclared) {
-        if (undeclared.isEmpty()) {
-            return;
-        }
-        String problem = "These \"database\" methods do not say which of their results are failures: " + undeclared
-                .stream().map(method -> StartupChecks.describe(method.method())).distinct().sorted()
-                .collect(Collectors.joining(", ")) + ".";
-        String remedy = "If they report failures only by exceptions, HTTP statuses or a form's errors, add the line "
-                + "nebis.idempotent.failure-expression=none. If they return failures, give that property a condition "
-                + "that is true for them, such as #result.code != 200. A method can also have its own, for example: "
-                + undeclared.stream().map(method -> method.successRule().advice() + " on "
-                        + StartupChecks.describe(method.method())).distinct().sorted()
-                .collect(Collectors.joining("; ")) + ".";
-        throw new NebisStartupException(problem, remedy);
     }
 
     private static void checkStepEnvelopes(List<ProtectedMethod> undeclared) {

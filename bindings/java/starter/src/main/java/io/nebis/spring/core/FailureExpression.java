@@ -61,6 +61,14 @@ final class FailureExpression {
                 .findFirst().orElse(NONE);
     }
 
+    /** Returns whether it is a flag, or has a flag or a code. Many plain objects have a code that is a text. */
+    static boolean isEnvelope(ResolvableType type) {
+        String example = example(type);
+        return example.contains("'") ? Stream.of("msg", "message", "data").anyMatch(member ->
+                new ExpressionFit(parse("#result." + member + " != null").getAST(), bodyOf(type)).isCertain())
+                : !NONE.equals(example);
+    }
+
     ExpressionFit fit() {
         return fit;
     }

@@ -53,6 +53,7 @@ final class IdempotentPostProcessor implements SmartInstantiationAwareBeanPostPr
     @Override
     public void afterSingletonsInstantiated() {
         if (!methods.isEnabled()) {
+            methods.problems().report();
             return;
         }
         for (String name : beans.getBeanDefinitionNames()) {
@@ -67,8 +68,8 @@ final class IdempotentPostProcessor implements SmartInstantiationAwareBeanPostPr
             Class<?> type = ClassUtils.getUserClass(declared);
             for (Method method : check(type)) {
                 if (bean != null && !addInnerAdvice(bean) && !Mocks.isMock(bean)) {
-                    throw StartupChecks.refusal(method, "the bean '" + name + "' has no proxy, probably because a "
-                            + "BeanPostProcessor needs it; inject it there with @Lazy", null);
+                    methods.problems().add(StartupChecks.refusal(method, "the bean '" + name + "' has no proxy, "
+                            + "probably because a BeanPostProcessor needs it; inject it there with @Lazy", null));
                 }
                 methods.noteBean(type, name);
                 methods.registerAtStart(method, type);
@@ -79,7 +80,7 @@ final class IdempotentPostProcessor implements SmartInstantiationAwareBeanPostPr
     }
 
     private List<Method> check(Class<?> type) {
-        return checked.computeIfAbsent(type, StartupChecks::protectedMethods);
+        return checked.computeIfAbsent(type, unused -> StartupChecks.protectedMethods(type, methods.problems()::add));
     }
 
     /** Appends the inner advice to the proxy that has the outer advice. Returns false if there is none. */

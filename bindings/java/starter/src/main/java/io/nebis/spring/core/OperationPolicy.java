@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.springframework.util.DigestUtils;
 
 /** An annotation's settings, and how they combine with the application's. */
@@ -89,7 +90,7 @@ final class OperationPolicy {
             put(BusinessFields.PREFIX + parts[0].strip(), parts[1].strip());
         }
         hasWindow = !annotation.window().isEmpty();
-        effects = steps.isEmpty() ? chooseEffects(method) : effectsOfSteps();
+        effects = steps.isEmpty() ? chooseEffects() : effectsOfSteps();
         if (!steps.isEmpty()) {
             allowCorrectedRequests();
         }
@@ -135,6 +136,13 @@ final class OperationPolicy {
                 parent != null && INHERITED.contains(key) ? parent.requested(key) : inGeneral(key));
     }
 
+    /** Returns one of {@link #KEY_SOURCES}. A more specific source of any kind replaces it. */
+    String keySource(String key) {
+        return Stream.<UnaryOperator<String>>of(this::inSection, this::inAnnotation, this::inGeneral)
+                .filter(layer -> KEY_SOURCES.stream().map(layer).anyMatch(Objects::nonNull)).findFirst()
+                .map(layer -> layer.apply(key)).orElse(null);
+    }
+
     /** Returns the text for a problem that arises in Java, unless {@code messages.overrides} has one. */
     String message(String problem, String english, String chinese) {
         return Objects.requireNonNullElse(inGeneral("messages.overrides." + problem),
@@ -178,6 +186,7 @@ final class OperationPolicy {
         return hasWindow;
     }
 
+    /** Returns null if the method does not say, and then cannot be protected. */
     DeclaredEffects effects() {
         return effects;
     }
@@ -217,7 +226,7 @@ final class OperationPolicy {
     }
 
     /** Also sets what follows from the effects. */
-    private DeclaredEffects chooseEffects(Method method) {
+    private DeclaredEffects chooseEffects() {
         if (isLookup()) {
             annotated.putIfAbsent("mode", "execute");
             return DeclaredEffects.EXTERNAL; // every value is stored, and the engine decides about failures
@@ -227,7 +236,7 @@ final class OperationPolicy {
                     + "means; remove unlisted, set effects = \"database\" or \"external\", and list the exceptions "
                     + "that differ in retryableExceptions or finalExceptions");
         }
-        DeclaredEffects chosen = requested(EFFECTS) == null ? impliedEffects(method) : requestedEffects();
+        DeclaredEffects chosen = requested(EFFECTS) == null ? impliedEffects() : requestedEffects();
         if (chosen == DeclaredEffects.EXTERNAL && !isOwn("mode") && !mode().equals("mark")) {
             annotated.put("mode", "execute");
         }
@@ -239,8 +248,8 @@ final class OperationPolicy {
         return chosen;
     }
 
-    /** For a method without {@code effects}, whose own mode, claim or window may say as much. */
-    private DeclaredEffects impliedEffects(Method method) {
+    /** For a method without {@code effects}, whose own mode, claim or window may say as much; or null. */
+    private DeclaredEffects impliedEffects() {
         if (isOwn("mode")) {
             return commitsWithRows() ? DeclaredEffects.DATABASE : DeclaredEffects.EXTERNAL;
         }
@@ -254,7 +263,7 @@ final class OperationPolicy {
             throw new IllegalArgumentException("a step says what it changes; set effects = \"database\" if that is "
                     + "only rows, and otherwise effects = \"external\"");
         }
-        throw new MissingEffectsException(List.of(method));
+        return null;
     }
 
     /** The general {@code effects} yields to a mode or claim that contradicts it. */

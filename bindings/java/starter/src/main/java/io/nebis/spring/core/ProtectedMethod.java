@@ -18,6 +18,7 @@ import io.nebis.spring.checks.EntryPointChecks;
 import io.nebis.spring.checks.StartupChecks;
 import io.nebis.spring.checks.StepChecks;
 import io.nebis.spring.checks.SuspendChecks;
+import io.nebis.spring.core.MissingDeclarations.Missing;
 import io.nebis.spring.effects.ConnectionProbe;
 import io.nebis.spring.effects.DeclaredEffects;
 import io.nebis.spring.listener.Delivery;
@@ -97,11 +98,21 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
         policy = new OperationPolicy(annotation, method, targetClass, shared.settings(),
                 shared.beans()::resolveEmbeddedValue, request == null ? null : request.policy);
         entryPoint = EntryPoints.of(this);
+        requests = new RequestBuilder(this, MethodKind.forKeys(method), policy, shared);
+        // The store keeps the key rule of a registered operation, so a later declaration would count as a change.
+        List<Missing> missing = new ArrayList<>(requests.declarations().missing());
+        if (policy.effects() == null) {
+            missing.add(0, Missing.EFFECTS);
+            throw new MissingDeclarations(method, annotation, missing);
+        }
         StepChecks.check(this, shared.beans());
         EffectsContract.check(this, shared);
         successRule = new SuccessRule(this, policy, shared.beans());
+        successRule.missing().ifPresent(missing::add);
+        if (!missing.isEmpty()) {
+            throw new MissingDeclarations(method, annotation, missing);
+        }
         strategies = shared.strategies().toArray(TransactionStrategy[]::new);
-        requests = new RequestBuilder(this, MethodKind.forKeys(method), policy, shared);
         resolverName = BeanResolver.nameOf(annotation, policy, shared);
         resolver = BeanResolver.isBean(shared.beans(), resolverName)
                 ? new BeanResolver(policy.name(), resolverName, shared) : null;

@@ -10,7 +10,6 @@ import io.nebis.spring.steps.Step;
 import io.nebis.spring.web.ProtectedHandler;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -32,7 +31,7 @@ final class ProtectedMethods {
     private final Map<MethodClassKey, AdvisedMethod> methods = new ConcurrentHashMap<>();
     private final Map<String, ProtectedMethod> byName = new ConcurrentHashMap<>();
     private final Map<Class<?>, Set<String>> beanNames = new ConcurrentHashMap<>();
-    private final List<Method> withoutEffects = new ArrayList<>();
+    private final StartProblems problems = new StartProblems();
     private final CrashHooks crashHooks;
     private final UnprotectedCalls unprotected;
     private volatile Boolean enabled;
@@ -82,13 +81,12 @@ final class ProtectedMethods {
         return method;
     }
 
-    /** Leaves it to {@link #started} to report all methods without effects in one error. */
+    StartProblems problems() {
+        return problems;
+    }
+
     void registerAtStart(Method method, Class<?> targetClass) {
-        try {
-            register(method, targetClass);
-        } catch (MissingEffectsException missing) {
-            withoutEffects.add(method);
-        }
+        problems.check(() -> register(method, targetClass));
     }
 
     /** It holds no lock, because it creates beans. The engine accepts a repeated registration. */
@@ -135,14 +133,12 @@ final class ProtectedMethods {
 
     /** Start-up has registered all the methods that it can find. A test's mock of an interface may hide others. */
     void started(boolean hasMocks) {
-        if (!withoutEffects.isEmpty()) {
-            throw new MissingEffectsException(withoutEffects);
-        }
         registerSteps();
-        if (!hasMocks) {
-            StepNames.check(all(), beans);
+        if (!hasMocks && problems.isEmpty()) {
+            problems.check(() -> StepNames.check(all(), beans));
         }
-        Declarations.check(all());
+        problems.check(() -> Declarations.check(all()));
+        problems.report();
         started = true;
     }
 
@@ -165,19 +161,20 @@ final class ProtectedMethods {
     /** A test may start the steps' beans without any request. */
     private void registerSteps() {
         List<ProtectedMethod> requests = all().stream().filter(method -> !method.steps().isEmpty()).toList();
+        boolean knowsAllRequests = problems.isEmpty() && !requests.isEmpty();
         UndoQuestions questions = new UndoQuestions(requests);
         for (AdvisedMethod method : List.copyOf(methods.values())) {
             if (!(method instanceof StepMethod step)) {
                 continue;
             }
             List<ProtectedMethod> users = requests.stream().filter(one -> one.steps().contains(step.name())).toList();
-            users.forEach(request -> questions.register(step, request));
-            if (users.isEmpty() && step.registered().isEmpty() && !requests.isEmpty()) {
-                throw StartupChecks.refusal(step.method(), "no @Idempotent method lists the step '" + step.name()
-                        + "'; add it to the steps of its request", null);
+            users.forEach(request -> problems.check(() -> questions.register(step, request)));
+            if (users.isEmpty() && step.registered().isEmpty() && knowsAllRequests) {
+                problems.add(StartupChecks.refusal(step.method(), "no @Idempotent method lists the step '"
+                        + step.name() + "'; add it to the steps of its request", null));
             }
         }
-        questions.check();
+        problems.check(questions::check);
     }
 
     private static void checkSharing(ProtectedMethod method, ProtectedMethod other) {

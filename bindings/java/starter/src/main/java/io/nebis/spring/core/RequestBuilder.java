@@ -61,9 +61,6 @@ final class RequestBuilder {
 
     private static final Log LOG = LogFactory.getLog(RequestBuilder.class);
     private static final byte[] NO_ARGUMENTS = {'{', '}'};
-    /** A method without a scope has had "caller", whatever the login. The scope is a part of each record's key. */
-    private static final String KEEP_RECORDS = "If the method already has records, set scope = \"caller\", which keeps "
-            + "them. With another scope, their retries would run again.";
 
     private final Collaborators shared;
     private final OperationPolicy policy;
@@ -78,6 +75,7 @@ final class RequestBuilder {
     /** A service may be called several times for one request, so it does not inherit that request's key. */
     private final boolean ownsKeyHeader;
     private final KeySource ownKey;
+    private final KeyDeclarations declarations;
     private final BusinessFields fields;
     private final boolean isStep;
     /** Null unless the method is a step in a loop. */
@@ -121,10 +119,7 @@ final class RequestBuilder {
             policy.allowCorrectedRequests(); // the client has no other key for one
         }
         fields = new BusinessFields(policy, this::parse);
-        if (!isStep && MethodKind.of(method.method(), method.targetClass()) == MethodKind.SERVICE) {
-            checkScope();
-            checkCallerIsVisible();
-        }
+        declarations = new KeyDeclarations(method, policy, shared, ownKey);
     }
 
     List<String> settings() {
@@ -137,10 +132,16 @@ final class RequestBuilder {
             settings.add("max-request-bytes=64MiB"); // the application has accepted the arguments already
         }
         settings.add("request-forms=true");
+        settings.add("only-arguments=" + declarations.hasOnlyArguments());
+        settings.addAll(shared.identity());
         if (ownKey != null) {
             settings.add("own-key=" + ownKey.description());
         }
         return settings;
+    }
+
+    KeyDeclarations declarations() {
+        return declarations;
     }
 
     boolean seesHttp() {
@@ -404,27 +405,6 @@ final class RequestBuilder {
 
     private boolean hasBusinessKey() {
         return ownKey != null && !(ownKey instanceof Generated);
-    }
-
-    /** Users and jobs both call services, and only the application knows whether a key means the same to them. */
-    private void checkScope() {
-        String rule = hasBusinessKey() ? ownKey.description() : ownKey != null ? null
-                : Optional.ofNullable(policy.requested("key-expression")).orElse(policy.requested("key-fields"));
-        if (rule == null || rule.contains("#principal")
-                || policy.requested("scope") != null || !shared.callers().hasUsers()) {
-            return;
-        }
-        throw new IllegalArgumentException("its key comes from its arguments, and a user and a job could each run it "
-                + "once. " + KEEP_RECORDS + " A new method can have scope = \"public\" to run it once for all, "
-                + "\"tenant\" for each tenant, or \"caller\" for each user");
-    }
-
-    private void checkCallerIsVisible() {
-        if (webFlux && !returnsMono && policy.requested("scope") == null) {
-            throw new IllegalArgumentException("it cannot see the caller in the Reactor context, so users could share "
-                    + "its keys. " + KEEP_RECORDS + " A new method should return a Mono, or put the user into the key "
-                    + "and set scope = \"public\"");
-        }
     }
 
     private static IdempotentException misconfigured(IdempotentInvocation invocation, String what, Exception cause) {

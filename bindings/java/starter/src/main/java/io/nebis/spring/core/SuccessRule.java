@@ -3,14 +3,17 @@ package io.nebis.spring.core;
 
 import io.nebis.jni.Response;
 import io.nebis.spring.checks.ExpressionFit;
+import io.nebis.spring.core.MissingDeclarations.Missing;
 import io.nebis.spring.effects.DeclaredEffects;
 import io.nebis.spring.key.ExpressionContext;
 import io.nebis.spring.listener.ListenerResults;
 import io.nebis.spring.method.KotlinResults;
+import io.nebis.spring.method.MethodKind;
 import io.nebis.spring.method.ValueCodec;
 import io.nebis.spring.rules.Facts.Exit;
 import io.nebis.spring.web.HttpValues;
 import java.util.Arrays;
+import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -63,12 +66,22 @@ final class SuccessRule {
         envelopeExpression = policy.isStepWithEffect() && !isOwn ? envelopeExpression(policy, beans) : null;
         boolean hasSetting = text != null && misfit == null;
         boolean isAcknowledgment = ListenerResults.acknowledgment(type.toClass()) != null;
-        needsExpression = applies && !hasSetting && !returnsNothing() && !isAcknowledgment;
+        // A provider that calls a webhook takes a text such as "fail" for the request to send it again.
+        boolean mayAnswerWebhook = method.kind() == MethodKind.CONTROLLER
+                && FailureExpression.bodyOf(type).toClass() == String.class
+                && method.requests().declarations().ruleOnArguments().isPresent();
+        boolean mayHideEnvelope = misfit != null && parsed.fit().problem() == null;
+        needsExpression = applies && !hasSetting && !returnsNothing() && !isAcknowledgment
+                && (FailureExpression.isEnvelope(type) || mayHideEnvelope || mayAnswerWebhook);
     }
 
-    /** Returns whether the application must still say which values are failures. */
-    boolean needsExpression() {
-        return needsExpression;
+    /** Is present if the application must still say which values are failures. */
+    Optional<Missing> missing() {
+        return !needsExpression ? Optional.empty() : Optional.of(new Missing("it does not say which of its results are "
+                + "failures" + (misfit == null ? "" : " (the general expression does not fit: " + misfit + ")"),
+                "failureExpression", FailureExpression.example(type),
+                "Make failureExpression true for the values that report a failure, as in #result.code != 200, or "
+                + "\"none\" if there are none. nebis.idempotent.failure-expression sets it for all methods."));
     }
 
     /** Returns whether only the general "none" makes a success of a value with a code or a success flag. */
@@ -85,10 +98,9 @@ final class SuccessRule {
         return expression != null;
     }
 
-    /** Returns the attribute that the method should get, with the reason if the general setting does not serve. */
+    /** Returns the attribute that the method should get. */
     String advice() {
-        return "failureExpression = \"" + FailureExpression.example(type) + "\""
-                + (misfit == null || returnsNothing() ? "" : " (the general expression does not fit: " + misfit + ")");
+        return "failureExpression = \"" + FailureExpression.example(type) + "\"";
     }
 
     /** Judges a value before it is rendered. Only its response can still make it a failure. */

@@ -6,6 +6,7 @@ import io.nebis.spring.IdempotentInvocation;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -56,7 +57,10 @@ public final class ExpressionKey implements KeySource {
     private final EvaluationContext shared;
     private final Map<String, Function<Object[], Object>> variables = new HashMap<>();
     private final List<Expression> operands = new ArrayList<>();
+    /** The variables that come from the headers or the login. */
+    private final Set<String> besideArguments = new HashSet<>(Set.of("headers", "principal", "tenant"));
     private final Expression whole;
+    private boolean readsArguments;
 
     /** Parses and checks an expression. Throws IllegalArgumentException if it can never give a useful key. */
     public ExpressionKey(String source, Parameters parameters, HeaderReader headers, IdempotentCallerResolver caller,
@@ -71,6 +75,10 @@ public final class ExpressionKey implements KeySource {
             variables.putIfAbsent("p" + i, arguments -> arguments[index]);
             variables.putIfAbsent("a" + i, arguments -> arguments[index]);
             variables.put(parameters.names()[i], arguments -> arguments[index]);
+            besideArguments.remove(parameters.names()[i]);
+            if (parameters.annotationNames(i).stream().anyMatch(Set.of("RequestHeader", "Header")::contains)) {
+                besideArguments.addAll(List.of("p" + i, "a" + i, parameters.names()[i]));
+            }
         }
         try {
             whole = new SpelExpressionParser().parseExpression(source,
@@ -96,6 +104,11 @@ public final class ExpressionKey implements KeySource {
     @Override
     public String description() {
         return "spel " + source;
+    }
+
+    @Override
+    public boolean readsArguments() {
+        return readsArguments;
     }
 
     @Override
@@ -161,12 +174,14 @@ public final class ExpressionKey implements KeySource {
                         : ", but the class has no parameter names; compile with -parameters, or write #p0"));
             }
             varies = true;
+            readsArguments |= !besideArguments.contains(name);
         } else if (onRoot && node instanceof PropertyOrFieldReference property) {
             if (!Set.of("args", "method", "methodName").contains(property.getName())) {
                 throw new IllegalArgumentException("keyExpression uses '" + property.getName() + "' without '#'; write "
                         + "#name for a parameter, and put text in single quotes");
             }
             varies = "args".equals(property.getName());
+            readsArguments |= varies;
         }
         for (int i = 0; i < node.getChildCount(); i++) {
             varies |= check(node.getChild(i), onRoot && i == 0, parameters);

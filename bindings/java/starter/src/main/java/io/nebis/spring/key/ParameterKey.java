@@ -44,6 +44,11 @@ public final class ParameterKey implements KeySource {
     }
 
     @Override
+    public boolean readsArguments() {
+        return sources.stream().anyMatch(KeySource::readsArguments);
+    }
+
+    @Override
     public String key(IdempotentInvocation invocation, KeyParts parts) {
         if (sources.size() == 1) {
             return sources.get(0).key(invocation, parts);

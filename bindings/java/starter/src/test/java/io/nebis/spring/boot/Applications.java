@@ -54,7 +54,16 @@ public final class Applications {
     public static SpringApplicationBuilder builder(Class<?>... sources) {
         return new SpringApplicationBuilder(sources).sources(Starter.class, Payments.class).web(WebApplicationType.NONE)
                 .bannerMode(Banner.Mode.OFF).logStartupInfo(false).registerShutdownHook(false)
-                .properties(EXTERNAL).initializers(Applications::addPatience);
+                .properties(EXTERNAL).initializers(Applications::addPatience, Applications::addRetention);
+    }
+
+    /** States the retention that a key from the arguments needs, unless the test has its own. */
+    public static void addRetention(ConfigurableApplicationContext context) {
+        if (!Binder.get(context.getEnvironment()).bind("nebis.idempotent.record-expire-millis", String.class)
+                .isBound()) {
+            context.getEnvironment().getPropertySources().addLast(
+                    new MapPropertySource("retention", Map.of("nebis.idempotent.record-expire-hours", "24")));
+        }
     }
 
     /** Gives a store on a busy machine more time. A test about a limit sets it, and then keeps its own value. */

@@ -9,12 +9,14 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.autoconfigure.data.redis.RedisConnectionDetails;
@@ -100,9 +102,18 @@ class ConnectionsTest {
     }
 
     @Test
-    void usesSqliteWhenThereIsNeither() {
-        assertThat(resolved(Map.of(), "spring.data.redis.timeout=1s"))
-                .containsExactly("primary.create-schema=true", "primary.driver=sqlite", "primary.path=nebis.db");
+    void refusesToGuessWhenThereIsNeither() {
+        assertThat(Applications.failure(Applications.builder().properties("spring.data.redis.timeout=1s")))
+                .contains("neither a DataSource nor Redis", "primary.url=jdbc:sqlite:nebis.db", "driver=memory");
+        assertThat(Path.of("nebis.db")).doesNotExist();
+    }
+
+    @Test
+    void createsItsTablesInAnSqliteFile(@TempDir Path folder) {
+        String url = "url=jdbc:sqlite:" + folder.resolve("shop.db");
+        assertThat(resolved(Map.of(), "spring.datasource." + url)).contains("primary.create-schema=true");
+        Applications.assertSharesRecords(
+                () -> Applications.builder().properties("nebis.idempotent.datasources.primary." + url));
     }
 
     @Test
@@ -141,7 +152,8 @@ class ConnectionsTest {
                 .hasMessageContaining("TLS options into the JDBC URL");
         assertThatThrownBy(() -> resolved(false, pool, "nebis.connections=native"))
                 .hasMessageContaining("no native driver for postgres");
-        assertThatThrownBy(() -> resolved(false, Map.of())).hasMessageContainingAll("no SQLite", "H2");
+        assertThatThrownBy(() -> resolved(false, Map.of())).hasMessageContaining("no place for its records")
+                .hasMessageNotContaining("sqlite");
         assertThatThrownBy(() -> resolved(pool, "nebis.connections=jdbc"))
                 .hasMessageContaining("auto, application or native");
     }
@@ -155,8 +167,12 @@ class ConnectionsTest {
     }
 
     @Test
-    void keepsRecordsInMemoryBesideAnEmbeddedDatabase() {
-        for (String url : List.of("h2:mem:a;MODE=MySQL", "h2:./a", "hsqldb:mem:a", "derby:memory:a;create=true")) {
+    void keepsRecordsInMemoryOnlyBesideADatabaseInMemory() {
+        for (String url : List.of("h2:./a", "hsqldb:file:a", "derby:a;create=true")) {
+            assertThatThrownBy(() -> resolved(Map.of(), "spring.datasource.url=jdbc:" + url))
+                    .hasMessageContaining("cannot hold Nebis's records");
+        }
+        for (String url : List.of("h2:mem:a;MODE=MySQL", "hsqldb:mem:a", "derby:memory:a;create=true")) {
             assertThat(resolved(Map.of(), "spring.datasource.url=jdbc:" + url, Applications.CREATE_SCHEMA,
                     "spring.data.redis.host=cache")).containsExactly("primary.driver=memory");
         }

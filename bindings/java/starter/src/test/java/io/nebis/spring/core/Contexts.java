@@ -26,7 +26,7 @@ final class Contexts {
     static SpringApplicationBuilder withoutEffects(Class<?>... beans) {
         return new SpringApplicationBuilder(beans).sources(Starter.class).web(WebApplicationType.NONE)
                 .bannerMode(Banner.Mode.OFF).logStartupInfo(false).registerShutdownHook(false)
-                .initializers(Applications::addPatience);
+                .initializers(Applications::addPatience, Applications::addRetention);
     }
 
     static SpringApplicationBuilder of(Class<?>... beans) {

@@ -109,13 +109,14 @@ class ControllerTest {
         }
 
         @PostMapping("/order/pay")
-        @Idempotent(bizType = "payOrder")
+        @Idempotent(bizType = "payOrder", scope = "caller")
         public R<OrderVO> payOrder(@RequestBody @Validated PayRequest request, @IdempotentKey("orderId") Long orderId) {
             return order("paid");
         }
 
         @PostMapping("/order/pay-by-expression")
-        @Idempotent(bizType = "payByExpression", keyExpression = "#request.orderId + ':' + #request.userId")
+        @Idempotent(bizType = "payByExpression", keyExpression = "#request.orderId + ':' + #request.userId",
+                scope = "caller")
         public R<OrderVO> payByExpression(@RequestBody @Validated PayRequest request) {
             return order("paid");
         }

@@ -38,16 +38,16 @@ class DeclarationsTest {
     private static final String DATABASE = "nebis.idempotent.effects=database";
 
     static class Bare {
-        @Idempotent
+        @Idempotent(settings = "key-rule=all-parameters")
         public void pay(long id) { }
 
-        @Idempotent
+        @Idempotent(settings = "key-rule=all-parameters")
         public void refund(long id) { }
 
         @Idempotent(window = "5s")
         public void save(long id) { }
 
-        @Idempotent(mode = "execute")
+        @Idempotent(mode = "execute", settings = "key-rule=all-parameters")
         public void charge(long id) { }
     }
 
@@ -70,19 +70,19 @@ class DeclarationsTest {
     }
 
     static class Charge {
-        @Idempotent(bizType = "charge", mode = "execute")
+        @Idempotent(bizType = "charge", mode = "execute", settings = "key-rule=all-parameters")
         public void charge(long id) {
             throw new IllegalStateException("the INSERT failed");
         }
     }
 
     static class Booking {
-        @Idempotent(bizType = "book", effects = "${declared}")
+        @Idempotent(bizType = "book", effects = "${declared}", settings = "key-rule=all-parameters")
         public void book(long id) { }
     }
 
     static class Later {
-        @Idempotent(effects = "database")
+        @Idempotent(effects = "database", settings = "key-rule=all-parameters")
         public CompletableFuture<Void> book(long id) {
             return CompletableFuture.completedFuture(null);
         }
@@ -92,7 +92,7 @@ class DeclarationsTest {
         private final Deque<RuntimeException> failures = new ArrayDeque<>(
                 List.of(new IllegalStateException("no reply"), new NotExecutedException("connection refused")));
 
-        @Idempotent(effects = "external")
+        @Idempotent(effects = "external", settings = "key-rule=all-parameters")
         public void charge(long id) {
             throw failures.remove();
         }
@@ -100,11 +100,12 @@ class DeclarationsTest {
 
     @Test
     void oneErrorListsAllMethodsWithoutEffects() {
-        String list = "change: " + Bare.class.getName() + ".pay(), " + Bare.class.getName() + ".refund().";
+        String problem = ": it does not say what it changes";
         for (String general : List.of("nebis.idempotent.enabled=true", "nebis.idempotent.mode=execute")) {
             assertThat(Applications.failure(Contexts.withoutEffects(Bare.class)
                     .properties(Applications.MEMORY, general)))
-                    .contains(list, "effects = \"database\"", "effects = \"external\"");
+                    .contains("Bare.pay()" + problem, "Bare.refund()" + problem)
+                    .contains("effects = \"database\"", "effects = \"external\"");
         }
     }
 

@@ -72,12 +72,13 @@ class FailuresTest {
     @Validated
     static class Service {
         @Idempotent(bizType = "listed",
-                finalExceptions = {Refusal.class, NumberFormatException.class, ResponseStatusException.class})
+                finalExceptions = {Refusal.class, NumberFormatException.class, ResponseStatusException.class},
+                settings = "key-rule=all-parameters")
         public String listed(String key) throws Exception {
             return work();
         }
 
-        @Idempotent(bizType = "classified")
+        @Idempotent(bizType = "classified", settings = "key-rule=all-parameters")
         public String classified(String key) throws Exception {
             return work();
         }
@@ -87,27 +88,29 @@ class FailuresTest {
             return work();
         }
 
-        @Idempotent
+        @Idempotent(settings = "key-rule=all-parameters")
         public String logged(String key) throws Exception {
             return work();
         }
 
-        @Idempotent(mode = "mark")
+        @Idempotent(mode = "mark", settings = "key-rule=all-parameters")
         public String marked(String key) throws Exception {
             return work();
         }
 
-        @Idempotent(bizType = "produced", duplicateHandler = "return")
+        @Idempotent(bizType = "produced", duplicateHandler = "return", settings = "key-rule=all-parameters")
         public String produced(String key) throws Exception {
             return work();
         }
 
-        @Idempotent(duplicateHandler = "wait", settings = "wait-millis=60000")
+        @Idempotent(duplicateHandler = "wait",
+                settings = {"wait-millis=60000", "key-rule=all-parameters"})
         public String waiting(String key) throws Exception {
             return work();
         }
 
-        @Idempotent(lockExpireMillis = 1000, settings = {"lock-renew.enabled=false", "on-unknown=retry"})
+        @Idempotent(lockExpireMillis = 1000, settings = {"key-rule=all-parameters",
+                "lock-renew.enabled=false", "on-unknown=retry"})
         public String leased(String key) throws Exception {
             return work();
         }

@@ -27,13 +27,13 @@ class FuturesTest {
     private static Service service;
 
     static class Service {
-        @Idempotent
+        @Idempotent(settings = "key-rule=all-parameters")
         public CompletableFuture<List<Long>> run(String key) {
             RUNS.incrementAndGet();
             return work.thenApply(value -> value);
         }
 
-        @Idempotent
+        @Idempotent(settings = "key-rule=all-parameters")
         public CompletionStage<Void> dropped(String key) {
             return new CompletableFuture<>();
         }

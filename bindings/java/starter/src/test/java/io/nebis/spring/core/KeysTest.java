@@ -71,7 +71,7 @@ class KeysTest {
     static class Keys implements Api {
         private final AtomicInteger runs = new AtomicInteger();
 
-        @Idempotent
+        @Idempotent(settings = "key-rule=all-parameters")
         public int any(Object argument) {
             return runs.incrementAndGet();
         }

@@ -46,7 +46,7 @@ class ProxiesTest {
     }
 
     public interface Client {
-        @Idempotent(mode = "execute")
+        @Idempotent(mode = "execute", settings = "key-rule=all-parameters")
         List<Long> send(String key);
     }
 
@@ -78,13 +78,13 @@ class ProxiesTest {
 
     static class Service {
         @Async
-        @Idempotent
+        @Idempotent(settings = "key-rule=all-parameters")
         public CompletableFuture<Integer> later(String key) {
             return CompletableFuture.completedFuture(RUNS.incrementAndGet());
         }
 
         @PreAuthorize("hasAuthority('pay')")
-        @Idempotent
+        @Idempotent(settings = "key-rule=all-parameters")
         public int secured(String key) {
             return RUNS.incrementAndGet();
         }
@@ -111,7 +111,7 @@ class ProxiesTest {
 
     static class Implementation implements Function<String, Integer> {
         @Override
-        @Idempotent
+        @Idempotent(settings = "key-rule=all-parameters")
         public Integer apply(String key) {
             return RUNS.incrementAndGet();
         }

@@ -36,51 +36,51 @@ import org.springframework.http.ResponseEntity;
 @ExtendWith(OutputCaptureExtension.class)
 class StartupChecksTest {
     static class Private {
-        @Idempotent
+        @Idempotent(settings = "key-rule=all-parameters")
         private void pay() { }
     }
 
     static class Final {
-        @Idempotent
+        @Idempotent(settings = "key-rule=all-parameters")
         public final void pay() { }
     }
 
     static class Static {
-        @Idempotent
+        @Idempotent(settings = "key-rule=all-parameters")
         public static void pay() { }
 
         public void other() { }
     }
 
     static class Reactive {
-        @Idempotent
+        @Idempotent(settings = "key-rule=all-parameters")
         public ResponseEntity<Flow.Publisher<String>> pay() {
             return null;
         }
     }
 
     static class Overloaded {
-        @Idempotent
+        @Idempotent(settings = "key-rule=all-parameters")
         public void pay(int order) { }
 
-        @Idempotent
+        @Idempotent(settings = "key-rule=all-parameters")
         public void pay(long order) { }
     }
 
     static class Download {
-        @Idempotent
+        @Idempotent(settings = "key-rule=all-parameters")
         public ResponseEntity<Resource> pay() {
             return null;
         }
     }
 
     static class RawRequest {
-        @Idempotent
+        @Idempotent(settings = "key-rule=all-parameters")
         public void pay(HttpServletRequest request) { }
     }
 
     static class NoArguments {
-        @Idempotent
+        @Idempotent(settings = "key-rule=all-parameters")
         public void pay() { }
     }
 
@@ -111,7 +111,7 @@ class StartupChecksTest {
 
     @Lazy
     static class Misspelled {
-        @Idempotent(settings = "comprae=key")
+        @Idempotent(settings = {"comprae=key", "key-rule=all-parameters"})
         public void pay(long order) { }
     }
 
@@ -120,7 +120,7 @@ class StartupChecksTest {
         private Recursive self;
         private long runs;
 
-        @Idempotent
+        @Idempotent(settings = "key-rule=all-parameters")
         public long pay(long order, String note) {
             if (!IdempotentContext.current().attempt().key().isEmpty()) {
                 runs++;
@@ -158,8 +158,9 @@ class StartupChecksTest {
     void whatAProxyCannotProtectStopsTheStart() {
         Map.of(Private.class, "private", Final.class, "final", Static.class, "static", Reactive.class,
                 "CompletableFuture", Overloaded.class, "own bizType").forEach((type, reason) ->
-                assertThatThrownBy(() -> StartupChecks.protectedMethods(type))
-                        .hasMessageContainingAll(type.getName() + ".pay()", reason));
+                assertThatThrownBy(() -> StartupChecks.protectedMethods(type, refusal -> {
+                    throw refusal;
+                })).hasMessageContainingAll(type.getName() + ".pay()", reason));
         assertRefused(Private.class, "private");
     }
 

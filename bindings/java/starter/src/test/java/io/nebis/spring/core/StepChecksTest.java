@@ -21,12 +21,12 @@ class StepChecksTest {
     }
 
     static class Shop {
-        @Idempotent(scope = "public", steps = "charge")
+        @Idempotent(scope = "public", steps = "charge", settings = "key-rule=all-parameters")
         public void checkout(String order) { }
     }
 
     static class OnThis extends Bank {
-        @Idempotent(scope = "public", steps = "charge")
+        @Idempotent(scope = "public", steps = "charge", settings = "key-rule=all-parameters")
         public void checkout(String order) {
             List.of(order).forEach(one -> pay());
         }
@@ -47,7 +47,7 @@ class StepChecksTest {
         @Autowired
         private SelfInjected self;
 
-        @Idempotent(scope = "public", steps = {"charge", "fee"})
+        @Idempotent(scope = "public", steps = {"charge", "fee"}, settings = "key-rule=all-parameters")
         public void checkout(String order) {
             self.charge();
             self.chargeFee();
@@ -77,7 +77,7 @@ class StepChecksTest {
     }
 
     static class WithoutCallback {
-        @Idempotent(scope = "public", steps = "charge", onAbandoned = "missing")
+        @Idempotent(scope = "public", steps = "charge", onAbandoned = "missing", settings = "key-rule=all-parameters")
         public void checkout(String order) { }
     }
 

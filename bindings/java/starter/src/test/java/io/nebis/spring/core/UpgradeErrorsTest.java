@@ -47,24 +47,24 @@ class UpgradeErrorsTest {
     }
 
     static class Pay {
-        @Idempotent(bizType = "order")
+        @Idempotent(bizType = "order", settings = "key-rule=all-parameters")
         public String pay(long id) {
             return "paid";
         }
     }
 
     static class Cancel {
-        @Idempotent(bizType = "order")
+        @Idempotent(bizType = "order", settings = "key-rule=all-parameters")
         public void cancel(long id) { }
     }
 
     static class Renamed {
-        @Idempotent(bizType = "pay")
+        @Idempotent(bizType = "pay", settings = "key-rule=all-parameters")
         public String pay(long id) {
             return "paid now";
         }
 
-        @Idempotent(bizType = "cancel")
+        @Idempotent(bizType = "cancel", settings = "key-rule=all-parameters")
         public String cancel(long id) {
             return "cancelled";
         }

@@ -75,7 +75,7 @@ class ValuesTest {
     }
 
     abstract static class Crud<T> {
-        @Idempotent
+        @Idempotent(settings = "key-rule=all-parameters")
         public List<T> save(T entity) {
             return List.of(entity);
         }
@@ -84,49 +84,49 @@ class ValuesTest {
     static class Shop extends Crud<Order> {
         private final AtomicInteger runs = new AtomicInteger();
 
-        @Idempotent
+        @Idempotent(settings = "key-rule=all-parameters")
         public R<Page<Order>> page(Set<HttpStatus> unordered) {
             return ran(R.ok(PAGE));
         }
 
-        @Idempotent
+        @Idempotent(settings = "key-rule=all-parameters")
         public ResponseEntity<Map<Long, List<Order>>> entity(int key) {
             return ran(ResponseEntity.accepted().eTag("\"1\"").body(Map.of(1L, List.of(ORDER))));
         }
 
-        @Idempotent
+        @Idempotent(settings = "key-rule=all-parameters")
         public R<Payment> payment(int key) {
             return ran(R.ok(new Card("4242")));
         }
 
-        @Idempotent
+        @Idempotent(settings = "key-rule=all-parameters")
         public Receipt receipt(int key) {
             return ran(new Paper(3));
         }
 
-        @Idempotent
+        @Idempotent(settings = "key-rule=all-parameters")
         public Optional<Order> optional(boolean present) {
             return ran(Optional.of(ORDER).filter(order -> present));
         }
 
-        @Idempotent
+        @Idempotent(settings = "key-rule=all-parameters")
         public Account account(int key) {
             Account account = new Account();
             account.id = 7;
             return ran(account);
         }
 
-        @Idempotent
+        @Idempotent(settings = "key-rule=all-parameters")
         public Object untyped(int which) {
             return ran(Arrays.asList(null, "", new byte[] {0, -1}, ResponseEntity.noContent().build()).get(which));
         }
 
-        @Idempotent
+        @Idempotent(settings = "key-rule=all-parameters")
         public List<Object> mixed(int key) {
             return ran(List.of(new Paper(1), 2L, ORDER));
         }
 
-        @Idempotent
+        @Idempotent(settings = "key-rule=all-parameters")
         public List<Receipt> unreadable(int key) {
             return ran(List.of(new Receipt() {
                 public int getNumber() {
@@ -135,17 +135,17 @@ class ValuesTest {
             }));
         }
 
-        @Idempotent
+        @Idempotent(settings = "key-rule=all-parameters")
         public List<Account> lossy(int key) {
             return List.of(new Savings() { });
         }
 
-        @Idempotent
+        @Idempotent(settings = "key-rule=all-parameters")
         public Object unwritable(int key) {
             return ran(InputStream.nullInputStream());
         }
 
-        @Idempotent
+        @Idempotent(settings = "key-rule=all-parameters")
         public String large(int key) {
             return ran("x".repeat(300_000));
         }

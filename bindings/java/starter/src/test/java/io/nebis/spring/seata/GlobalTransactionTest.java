@@ -216,7 +216,7 @@ class GlobalTransactionTest extends DeclaredMethodCases {
                         "nebis.idempotent.effects=database", "nebis.idempotent.failure-expression=none",
                         "nebis.connections=application",  // the records must stay out of the proxy's branches
                         "spring.datasource.username=app", "spring.datasource.password=app-secret",
-                        "nebis.idempotent.lock.driver=none",
+                        "nebis.idempotent.lock.driver=none", "nebis.idempotent.record-expire-hours=24",
                         "nebis.idempotent.datasources.primary.create-schema=true", "nebis.seata.witness-delay=0",
                         "nebis.idempotent.retryable-exceptions=java.util.ConcurrentModificationException",
                         "nebis.idempotent.scope=public", "logging.level.org.apache.seata=warn")

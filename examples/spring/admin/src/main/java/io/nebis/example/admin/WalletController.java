@@ -33,7 +33,8 @@ public class WalletController {
     }
 
     @PostMapping("/pay")
-    @Idempotent(bizType = "pay", effects = "database", keyExpression = "#payment.orderId")
+    @Idempotent(bizType = "pay", effects = "database", keyExpression = "#payment.orderId",
+            scope = Idempotent.Scope.CALLER)
     public R<Long> pay(@RequestBody Payment payment) {
         if (payment.cents() <= 0) {
             return R.fail("the amount must be positive");

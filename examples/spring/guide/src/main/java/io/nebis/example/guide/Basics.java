@@ -14,9 +14,13 @@ import io.nebis.spring.Idempotent.Scope;
 import io.nebis.spring.IdempotentContext;
 import io.nebis.spring.IdempotentOutcomeResolver;
 import io.nebis.spring.IdempotentOutcomeResolver.Finding;
+import io.nebis.spring.RepeatSubmitException;
+import java.util.List;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.context.annotation.Bean;
 import org.springframework.transaction.annotation.Transactional;
+import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.RequestBody;
 
 /** The snippets of the Spring guide. */
 class Basics {
@@ -31,7 +35,8 @@ class Basics {
     }
     // [/create]
 
-    @Idempotent(bizType = "charge", effects = Effects.EXTERNAL, keyExpression = "#charge.orderId", scope = Scope.PUBLIC)
+    @Idempotent(bizType = "charge", effects = Effects.EXTERNAL, keyExpression = "#charge.orderId", scope = Scope.PUBLIC,
+            recordExpireHours = 72)
     public Receipt charge(Charge charge) {
         // [declined]
         Reply reply = bank.charge(charge);
@@ -41,6 +46,34 @@ class Basics {
         }
         // [/declined]
         return new Receipt(true, null);
+    }
+
+    // [old-pages]
+    @PostMapping(path = "/orders", headers = "Idempotency-Key")
+    @Idempotent(bizType = "order", effects = Effects.DATABASE, keyFromHeader = "Idempotency-Key")
+    public Order order(@RequestBody NewOrder request) {
+        return orders.save(request);
+    }
+
+    @PostMapping(path = "/orders", headers = "!Idempotency-Key")
+    @Idempotent(bizType = "orderWithoutKey", effects = Effects.DATABASE, window = "30s")
+    public Order orderFromOldPage(@RequestBody NewOrder request) {
+        return orders.save(request);
+    }
+    // [/old-pages]
+
+    void chargeAll(List<Charge> due, Basics payments) {
+        // [job]
+        for (Charge charge : due) {
+            try {
+                payments.charge(charge);
+            } catch (RepeatSubmitException repeat) {
+                if (!"in-progress".equals(repeat.getProblem())) { // another instance has this item
+                    throw repeat;
+                }
+            }
+        }
+        // [/job]
     }
 
     // [resolver]

@@ -58,7 +58,7 @@ class Transactions {
     // [seata]
     @PostMapping("/checkout")
     @Idempotent(bizType = "checkout", effects = Effects.DATABASE, keyExpression = "#cart.id",
-            outcomeResolver = "checkoutResolver")
+            outcomeResolver = "checkoutResolver", recordExpireHours = 72, scope = Idempotent.Scope.CALLER)
     public Receipt checkout(@RequestBody Cart cart) {
         return service.checkout(cart);  // @GlobalTransactional
     }

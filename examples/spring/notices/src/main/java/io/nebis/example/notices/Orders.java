@@ -34,7 +34,8 @@ public class Orders {
     /** The notice may be repeated. */
     // [repeated]
     @Transactional
-    @Idempotent(bizType = "place", effects = Effects.DATABASE, keyExpression = "#orderId", scope = Scope.CALLER)
+    @Idempotent(bizType = "place", effects = Effects.DATABASE, keyExpression = "#orderId", scope = Scope.CALLER,
+            recordExpireHours = 72)
     public void place(String orderId) {
         jdbc.update("INSERT INTO notice_orders VALUES (?)", orderId);
         IdempotentContext.current().withoutEffect(() -> messenger.send(orderId));
@@ -44,7 +45,8 @@ public class Orders {
     /** The notice may be lost. */
     // [lost]
     @Transactional
-    @Idempotent(bizType = "placeQuietly", effects = Effects.DATABASE, keyExpression = "#orderId", scope = Scope.CALLER)
+    @Idempotent(bizType = "placeQuietly", effects = Effects.DATABASE, keyExpression = "#orderId", scope = Scope.CALLER,
+            recordExpireHours = 72)
     public void placeQuietly(String orderId) {
         jdbc.update("INSERT INTO notice_orders VALUES (?)", orderId);
         TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
@@ -62,7 +64,7 @@ public class Orders {
     // [exact]
     @Transactional
     @Idempotent(bizType = "placeAndPublish", effects = Effects.DATABASE, keyExpression = "#orderId",
-            scope = Scope.CALLER)
+            scope = Scope.CALLER, recordExpireHours = 72)
     public void placeAndPublish(String orderId) {
         jdbc.update("INSERT INTO notice_orders VALUES (?)", orderId);
         events.publishEvent(new OrderPlaced(orderId));
@@ -71,7 +73,7 @@ public class Orders {
     /** Spring Modulith may deliver an event again. */
     @ApplicationModuleListener
     @Idempotent(bizType = "fillInbox", effects = Effects.DATABASE, keyExpression = "#placed.orderId()",
-            scope = Scope.PUBLIC)
+            scope = Scope.PUBLIC, recordExpireHours = 72)
     public void fillInbox(OrderPlaced placed) {
         jdbc.update("INSERT INTO notice_inbox VALUES (?)", placed.orderId());
     }
@@ -81,7 +83,7 @@ public class Orders {
     // [payment]
     @Transactional
     @Idempotent(bizType = "placeAndPay", effects = Effects.EXTERNAL, keyExpression = "#orderId", scope = Scope.CALLER,
-            marksEffectStart = true, commitsIn = "Orders.placeAndPay")
+            marksEffectStart = true, commitsIn = "Orders.placeAndPay", recordExpireHours = 72)
     public void placeAndPay(String orderId) {
         jdbc.update("INSERT INTO notice_orders VALUES (?)", orderId);
         IdempotentContext.current().markEffectStart();

@@ -17,7 +17,7 @@ public class Payouts {
     /** Sends one transfer for each reference, which no two payouts share. */
     // [method]
     @Idempotent(bizType = "payOut", effects = Effects.EXTERNAL, keyExpression = "#reference", scope = "public",
-            businessFields = "reference=#reference")
+            businessFields = "reference=#reference", recordExpireHours = 72)
     public Bank.Transfer payOut(String reference, int cents) {
         return bank.send(reference, cents);
     }

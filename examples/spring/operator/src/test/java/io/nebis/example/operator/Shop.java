@@ -42,6 +42,7 @@ class Shop {
                 .properties("logging.level.root=off", "spring.flyway.enabled=false", "spring.liquibase.enabled=false",
                         "spring.datasource.url=jdbc:h2:mem:" + UUID.randomUUID(),
                         NEBIS + "failure-expression=none", NEBIS + "lock-expire-millis=60s",
+                        NEBIS + "record-expire-hours=24",
                         NEBIS + "budget-millis=20s", NEBIS + "limits.start-timeout-millis=60s")
                 .properties(properties);
     }

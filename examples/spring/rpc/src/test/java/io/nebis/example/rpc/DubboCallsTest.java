@@ -97,7 +97,7 @@ class DubboCallsTest {
 
     static class CacheService implements Caches {
         @Override
-        @Idempotent(bizType = "clear", effects = "external", scope = "public")
+        @Idempotent(bizType = "clear", effects = "external", scope = "public", settings = "key-rule=all-parameters")
         public String clear(String name) {
             return name;
         }

@@ -65,13 +65,15 @@ final class KeyServices {
     @DubboService
     static class OverDubbo implements Keys {
         @Override
-        @Idempotent(bizType = "dubboContent", effects = "external", scope = "caller")
+        @Idempotent(bizType = "dubboContent", effects = "external", scope = "caller",
+                settings = "key-rule=all-parameters")
         public String content(String order, String text) {
             return result(text);
         }
 
         @Override
-        @Idempotent(bizType = "dubboShared", effects = "external", scope = "public")
+        @Idempotent(bizType = "dubboShared", effects = "external", scope = "public",
+                settings = "key-rule=all-parameters")
         public String shared(String order, String text) {
             return result(text);
         }

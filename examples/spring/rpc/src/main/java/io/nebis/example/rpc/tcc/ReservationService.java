@@ -22,7 +22,7 @@ public class ReservationService implements ReservationApi {
     @Override
     @Idempotent(bizType = "reserve", effects = Effects.EXTERNAL, scope = Scope.PUBLIC,
             keyExpression = "T(org.apache.seata.core.context.RootContext).getXID() + ':' + #orderId + ':' + #product",
-            finalExceptions = RuntimeException.class, outcomeResolver = "interruptedTry")
+            finalExceptions = RuntimeException.class, outcomeResolver = "interruptedTry", recordExpireHours = 72)
     public String reserve(String orderId, int product) {
         return action.prepare(orderId, product);
     }

@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.core;
+
+import io.nebis.spring.checks.EntryPointChecks;
+import io.nebis.spring.core.MissingDeclarations.Missing;
+import io.nebis.spring.key.KeySource;
+import io.nebis.spring.method.MethodKind;
+import io.nebis.spring.method.ReturnTypes;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Nebis does not guess what makes two calls the same, for how long, or for whom. */
+final class KeyDeclarations {
+    /** A method without a scope has had "caller", whatever the login. The scope is a part of each record's key. */
+    private static final String KEEP_RECORDS = "If the method already has records, set scope = \"caller\", which keeps "
+            + "them. With another scope, their retries would run again.";
+    private static final Missing KEY = new Missing("it has no key, so a second call with equal arguments would not run",
+            "settings", "key-rule=all-parameters",
+            "Name what identifies a call, as in keyExpression = \"#orderId\", or set a window for double clicks. "
+            + "Use key-rule=all-parameters only if equal arguments always mean a repeat; it keeps the existing "
+            + "records.");
+    private static final Missing RETENTION = new Missing("it does not say for how long its key can be repeated",
+            "recordExpireHours", 24,
+            "After the retention, the same key runs again. Set recordExpireHours to the longest time after which a "
+            + "repeat can come, or nebis.idempotent.record-expire-hours for all methods.");
+    private static final Missing SCOPE = new Missing(
+            "its key comes from its arguments, and two users, or a user and a job, could each run it once", "scope",
+            "caller", KEEP_RECORDS + " A new method can have scope = \"public\" to run it once for all, \"tenant\" "
+            + "for each tenant, or \"caller\" for each user.");
+    private static final Missing REACTIVE_SCOPE = new Missing(
+            "it cannot see the caller in the Reactor context, so users could share its keys", "scope", "caller",
+            KEEP_RECORDS + " A new method should return a Mono, or put the user into the key and set "
+            + "scope = \"public\".");
+
+    private final ProtectedMethod method;
+    private final OperationPolicy policy;
+    private final Collaborators shared;
+    /** Null if the engine finds the key. */
+    private final KeySource ownKey;
+
+    KeyDeclarations(ProtectedMethod method, OperationPolicy policy, Collaborators shared, KeySource ownKey) {
+        this.method = method;
+        this.policy = policy;
+        this.shared = shared;
+        this.ownKey = ownKey;
+    }
+
+    List<Missing> missing() {
+        List<Missing> missing = new ArrayList<>();
+        if (method.isStep()) {
+            return missing;
+        }
+        if (hasOnlyArguments() && !namesKey()) {
+            missing.add(KEY);
+        }
+        if (ruleOnArguments().isPresent() && policy.requested("record-expire-hours") == null
+                && policy.requested("record-expire-millis") == null) {
+            missing.add(RETENTION);
+        }
+        if (policy.requested("scope") == null && method.kind() != MethodKind.LISTENER) {
+            missingScope().ifPresent(missing::add);
+        }
+        return missing;
+    }
+
+    /** Returns whether neither a client's key nor a message's id can reach the method, unless it names one. */
+    boolean hasOnlyArguments() {
+        return method.kind() == MethodKind.SERVICE && !method.isStep() && !method.entryPoint().ownsKeyHeader()
+                && !EntryPointChecks.isStreamConsumer(method);
+    }
+
+    /** Returns the rule of a key that is a part of the arguments, such as an order's number. */
+    Optional<String> ruleOnArguments() {
+        if (ownKey != null) {
+            return Optional.of(ownKey).filter(KeySource::readsArguments).map(KeySource::description);
+        }
+        return Optional.ofNullable(policy.keySource("key-expression"))
+                .or(() -> Optional.ofNullable(policy.keySource("key-fields")));
+    }
+
+    private boolean namesKey() {
+        return ownKey != null || policy.hasWindow() || "article".equalsIgnoreCase(policy.requested("profile"))
+                || OperationPolicy.KEY_SOURCES.stream().map(policy::keySource)
+                        .anyMatch(source -> source != null && !"automatic".equalsIgnoreCase(source));
+    }
+
+    /** Only the application knows whether a key means the same to all who call. */
+    private Optional<Missing> missingScope() {
+        if (ruleOnArguments().filter(rule -> !rule.contains("#principal")).isPresent() && shared.callers().hasUsers()) {
+            return Optional.of(SCOPE);
+        }
+        boolean hidesCaller = method.kind() == MethodKind.SERVICE && !ReturnTypes.returnsMono(method.method())
+                && shared.beans().containsBean(IdempotentConfiguration.WEBFLUX_FILTER);
+        return hidesCaller ? Optional.of(REACTIVE_SCOPE) : Optional.empty();
+    }
+}
