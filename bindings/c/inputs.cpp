@@ -70,19 +70,15 @@ nebis_status check_sender(const char* function, const nebis_sender* given) {
     return NEBIS_OK;
 }
 
-/// Moves the headers that `nebis_sender` describes as inherited to their own member.
-void separate_inherited_headers(identify::Sender& sender) {
-    constexpr std::string_view prefix = ":inherited:";
-    std::vector<Header> own;
-    for (Header& one : *sender.headers) {
-        if (!one.name.starts_with(prefix)) {
-            own.push_back(std::move(one));
-            continue;
-        }
-        if (!sender.inherited_headers) sender.inherited_headers.emplace();
-        sender.inherited_headers->push_back({one.name.substr(prefix.size()), std::move(one.value)});
-    }
-    sender.headers = std::move(own);
+/// Removes the headers whose names have this prefix, and returns them without it. Nothing if there are none.
+std::optional<std::vector<Header>> take_prefixed(std::vector<Header>& headers, std::string_view prefix) {
+    const auto has_prefix = [&](const Header& one) { return one.name.starts_with(prefix); };
+    std::vector<Header> taken;
+    for (const Header& one : headers)
+        if (has_prefix(one)) taken.push_back({one.name.substr(prefix.size()), one.value});
+    if (taken.empty()) return std::nullopt;
+    std::erase_if(headers, has_prefix);
+    return taken;
 }
 
 std::shared_ptr<identify::Sender> sender_of(const nebis_sender& from, std::string_view own_tenant) {
@@ -92,7 +88,7 @@ std::shared_ptr<identify::Sender> sender_of(const nebis_sender& from, std::strin
     sender->entry_point = spring ? EntryPoint::spring : EntryPoint::c_api;
     sender->headers = headers_of(from.headers, from.header_count);
     if (spring && std::ranges::find(*sender->headers, ":inherited:", &Header::name) != sender->headers->end())
-        separate_inherited_headers(*sender);
+        sender->inherited_headers = take_prefixed(*sender->headers, ":inherited:");
     sender->query = view(from.query);
     sender->address = view(from.address);
     ((from.flags & NEBIS_EMPTY_SESSION) != 0 ? sender->empty_session : sender->session) = view(from.session);
@@ -236,17 +232,22 @@ Request request_of(const nebis_operation& operation, const nebis_request& from) 
     request.tenant = view(from.tenant);
     request.request_id = view(from.request_id);
     nebis_request known = from;
+    std::string previous_tenant;  // with the accounts of the headers that release 0.8.0 of the starter saw
     if (from.sender != nullptr) {
         const auto sender = sender_of(*from.sender, request.tenant);
         request.sender = sender;
         if ((from.sender->flags & NEBIS_SPRING_ACCOUNT_KEYS) != 0) {
+            if (const auto earlier = take_prefixed(*sender->headers, ":earlier:")) {
+                previous_tenant = identify::with_spring_accounts(std::string(view(from.previous_tenant)), *earlier);
+                known.previous_tenant = {previous_tenant.data(), previous_tenant.size()};
+            }
             if (sender->inherited_headers)
                 sender->inherited_tenant = identify::with_spring_accounts(request.tenant, *sender->inherited_headers);
             request.tenant = identify::with_spring_accounts(std::move(request.tenant), *sender->headers);
             if (sender->inherited_tenant == request.tenant) sender->inherited_tenant.reset();
         }
         // The program cannot know whether the accounts have changed its caller.
-        if (view(from.previous_principal) == request.principal && view(from.previous_tenant) == request.tenant)
+        if (view(from.previous_principal) == request.principal && view(known.previous_tenant) == request.tenant)
             known.flags &= ~std::uint64_t{NEBIS_CALLER_CHANGED};
     }
     request.forms = forms_of(known, request.headers);

@@ -119,9 +119,37 @@ Request with_earlier_forms(Request request) {
     return request;
 }
 
+/// Release 0.8.0 of the Spring starter carried no caller into an executor's tasks, and saw no Dubbo attachment that is
+/// an object. Returns the request as that release made it, if it differs.
+std::optional<Request> with_earlier_caller(const Request& request) {
+    constexpr std::string_view earlier_caller = ":earlier-caller";  // `previous_caller` is that release's
+    constexpr std::string_view new_header = ":new-header";          // names a header that it did not see
+    const bool had_other_caller =
+        request.forms && request.forms->previous_caller && !identify::starter_header(request, earlier_caller).empty();
+    const auto is_new = [&](const Header& header) {
+        return std::ranges::any_of(request.headers, [&](const Header& mark) {
+            return mark.name == new_header && base::equal_ignoring_case(mark.value, header.name);
+        });
+    };
+    const bool has_marks = !identify::starter_header(request, new_header).empty();
+    if (!had_other_caller && !(has_marks && std::ranges::any_of(request.headers, is_new))) return std::nullopt;
+    Request older = request;
+    std::erase_if(older.headers, [&](const Header& header) {
+        return header.name == earlier_caller || header.name == new_header || is_new(header);
+    });
+    if (!had_other_caller) return older;
+    older.principal = request.forms->previous_caller->principal;
+    older.tenant = request.forms->previous_caller->tenant;
+    const bool had_no_call = older.sender && older.sender->service_call &&
+                             !older.tenant.starts_with(older.sender->service_call->tenant_without_accounts);
+    if (had_no_call) older.sender.reset();
+    return older;
+}
+
 /// The request as the latest release saw it that gave it another key, if there is one.
 std::optional<Request> with_retired_key(const OperationState& operation, const Request& request,
                                         const identify::Identity& current) {
+    if (auto older = with_earlier_caller(request)) return older;
     const bool has_previous_key = request.forms && request.forms->previous_key;
     if (has_changed_form(request) && (has_previous_key || current.source == KeyRule::Kind::all_parameters))
         return with_earlier_forms(request);

@@ -48,6 +48,16 @@ class RefusalsTest {
     }
 
     @Service
+    class UsesDefault {
+        fun checkout(id: String) = prepare(id)
+
+        private fun prepare(id: String) = pay(id)
+
+        @Idempotent(effects = "external", keyExpression = "#id", scope = "public", recordExpireHours = 1)
+        fun pay(id: String, cents: Long = 1) = id + cents
+    }
+
+    @Service
     class ReturnsResult {
         @Idempotent(effects = "external", keyExpression = "#id")
         suspend fun pay(id: String): Result<String> = Result.success(id)
@@ -73,6 +83,9 @@ class RefusalsTest {
 
     @Test
     fun aFlowIsNotFollowed() = assertRefused(Streams::class.java, "goes on after it returns (Flow)")
+
+    @Test
+    fun aCallOnThisWithADefaultArgument() = assertRefused(UsesDefault::class.java, "checkout() calls this method")
 
     @Test
     fun aStepOnThisIsNotProtected() = assertRefused(CallsItself::class.java, "checkout() calls this step on 'this'")

@@ -2,11 +2,16 @@
 package io.nebis.reactive;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.nebis.spring.IdempotentMonos;
 import java.net.http.HttpResponse;
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
 
 /** Validators, repeats and a catch-all exception handler in WebFlux. */
 class RefusalsTest {
@@ -24,6 +29,17 @@ class RefusalsTest {
         HttpResponse<String> other = App.post(path, bodyOf(work), KEY, App.unique());
         assertThat(other.body()).startsWith("caught").contains("WebExchangeBindException");
         assertThat(other.statusCode()).isEqualTo(200);
+        assertThat(work.runs).hasValue(1);
+    }
+
+    @Test
+    void aMonoWithoutTheContextOfItsRequestIsRefusedUnlessItIsAJob() {
+        Work work = new Work();
+        Payments payments = App.bean(Payments.class);
+        Mono<String> detached = Mono.defer(() -> payments.pay(work.id)).subscribeOn(Schedulers.parallel());
+        assertThatThrownBy(detached::block).hasMessageContaining("neither a caller nor a request");
+        assertThat(work.runs).hasValue(0);
+        assertThat(IdempotentMonos.asJob(detached).block()).isEqualTo(payments.pay(work.id).block());
         assertThat(work.runs).hasValue(1);
     }
 

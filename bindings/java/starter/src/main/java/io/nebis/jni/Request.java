@@ -173,6 +173,16 @@ public final class Request {
         return this;
     }
 
+    /** Names the caller that release 0.8.0 found for this call, if that may differ. Either part may be null. */
+    public Request earlierCaller(String oldPrincipal, String oldTenant) {
+        return previousCaller(oldPrincipal, oldTenant).header(":earlier-caller", "1");
+    }
+
+    /** Says that release 0.8.0 did not see this header. */
+    public Request headerIsNew(String name) {
+        return header(":new-header", name);
+    }
+
     /** Says that release 0.2.0 did not see the headers, and so made the key from the arguments. */
     public Request headersAreNew() {
         flags |= HEADERS_ARE_NEW;

@@ -15,7 +15,7 @@ import java.util.List;
  * @param emptySession otherwise, the id of a session that holds nothing now or has ended
  */
 public record Sender(List<Header> headers, String query, String address, String session, String emptySession) {
-    /** The method returns nothing, and other users or jobs may repeat its key. */
+    /** The method returns nothing, and its caller is known. Only accounts are compared. */
     public static final int NO_RESPONSE = 1;
     /** Headers such as X-Tenant-Id have their own keys. */
     public static final int ACCOUNT_KEYS = 4;
@@ -50,6 +50,13 @@ public record Sender(List<Header> headers, String query, String address, String 
             all.add(new Header(INHERITED, ""));
             headers.forEach(one -> all.add(new Header(INHERITED + one.name(), one.value())));
         }
+        return new Sender(all, query, address, session, emptySession);
+    }
+
+    /** Adds the headers whose accounts release 0.8.0 put into the key. See {@link Request#earlierCaller}. */
+    public Sender withEarlier(List<Header> seen) {
+        List<Header> all = new ArrayList<>(headers);
+        seen.forEach(one -> all.add(new Header(":earlier:" + one.name(), one.value())));
         return new Sender(all, query, address, session, emptySession);
     }
 

@@ -16,4 +16,9 @@ public final class IdempotentMonos {
         return work.contextWrite(context -> context.<Object>getOrDefault(IdempotentContext.class, null)
                 instanceof ReactiveAttempt attempt ? attempt.withoutEffect(context) : context);
     }
+
+    /** Returns a Mono whose protected calls need no caller, as {@link IdempotentJob} describes. */
+    public static <T> Mono<T> asJob(Mono<T> work) {
+        return work.contextWrite(context -> context.put(IdempotentJob.class, true));
+    }
 }

@@ -1,40 +1,51 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.caller;
 
+import io.nebis.jni.Header;
 import io.nebis.jni.NativeOperation;
 import io.nebis.jni.Request;
 import io.nebis.jni.Sender;
+import io.nebis.spring.IdempotentException;
 import io.nebis.spring.rpc.RpcRequest;
 import io.nebis.spring.web.InboundRequest;
-import java.util.concurrent.atomic.AtomicBoolean;
-import org.apache.commons.logging.Log;
-import org.apache.commons.logging.LogFactory;
+import java.util.List;
+import java.util.Set;
 
 /**
  * Tells the engine who makes a call. A known caller has its own keys. Any other caller shares them, so that a retry
- * with a refreshed token does not run again, and the engine binds the stored response to its sender.
+ * with a refreshed token does not run again, and the engine binds the stored response to its sender. A call that may
+ * have lost both its caller and its sender is refused.
  */
 public final class CallerScope {
-    private static final Log LOG = LogFactory.getLog(CallerScope.class);
+    /** What calls the method. */
+    public enum Entry { CONTROLLER, LISTENER, SERVICE, SERVICE_WITH_MESSAGE }
 
-    private final AtomicBoolean hasWarned = new AtomicBoolean();
     private final String operationName;
     private final Callers callers;
-    private final String scope;
-    private final boolean scopedByHeader;
+    private final boolean perCaller;
+    private final boolean isPublic;
+    /** Empty if there is none. */
+    private final String scopeHeader;
     private final boolean returnsNothing;
+    /** The method works for a message, whichever thread it runs on. */
+    private final boolean servesMessages;
 
     /**
      * Reads the operation's scope.
      *
      * @param returnsNothing the method is a service with a business key and without a value
      */
-    public CallerScope(Callers callers, NativeOperation operation, boolean returnsNothing) {
+    public CallerScope(Callers callers, NativeOperation operation, Entry entry, boolean returnsNothing) {
         operationName = operation.name();
         this.callers = callers;
         this.returnsNothing = returnsNothing;
-        scope = operation.setting("scope");
-        scopedByHeader = !operation.setting("scope-header").isEmpty();
+        perCaller = "caller".equals(operation.setting("scope"));
+        isPublic = !perCaller && !"tenant".equals(operation.setting("scope"));
+        scopeHeader = operation.setting("scope-header");
+        servesMessages = entry == Entry.LISTENER || entry == Entry.SERVICE_WITH_MESSAGE && !scopeHeader.isEmpty();
+        if (!isPublic && !servesMessages && entry != Entry.CONTROLLER) {
+            callers.carryIntoTasks();
+        }
     }
 
     /**
@@ -44,39 +55,67 @@ public final class CallerScope {
      * @return whether each caller has its own keys, but this one is an anonymous sender
      */
     public boolean apply(Request request, boolean signedToken) {
-        boolean perCaller = "caller".equals(scope);
-        Callers.Found found = callers.find(!perCaller);
-        if (!perCaller && !"tenant".equals(scope)) {
-            request.principal(found.stable().principal()).tenant(found.stable().tenant());
+        InboundRequest inbound = RpcRequest.ofCaller();
+        Set<String> objectHeaders = inbound instanceof RpcRequest remote ? remote.call().objectHeaders() : Set.of();
+        objectHeaders.forEach(request::headerIsNew);
+        if (isPublic) {
+            Caller stable = callers.find(true).stable();
+            request.principal(stable.principal()).tenant(stable.tenant());
             return false;
         }
-        InboundRequest inbound = RpcRequest.ofCaller();
-        Sender sender = inbound.sender();
-        boolean keepsKeys = signedToken || scopedByHeader;
-        Caller used = keepsKeys ? found.stable() : found.recognized();
-        request.principal(used.principal()).tenant(used.tenant());
-        if (perCaller && sender == null && used.principal() == null && used.tenant() == null) {
-            warnOfLostCaller();
+        Submitter submitter = servesMessages ? null : Submitter.of(inbound);
+        Callers.Found own = submitter == null ? callers.find(!perCaller) : submitter.findOnThread(callers, !perCaller);
+        Callers.Found found = submitter == null ? own : submitter.complete(own, !perCaller);
+        Sender ownSender = inbound.sender();
+        boolean carriesSender = ownSender == null && submitter != null && submitter.sender() != null;
+        Sender sender = carriesSender ? submitter.sender() : ownSender;
+        if (sender == null && !servesMessages && callers.misses(found.recognized(), perCaller)
+                && !Submitter.isJob(submitter)) {
+            throw lostCaller();
         }
-        // With a sender, the engine adds its accounts, and ignores a previous caller that is the same.
-        if (sender != null || !used.equals(found.declared())) {
+
+        boolean keepsKeys = signedToken || !scopeHeader.isEmpty();
+        boolean hasAccountKeys = perCaller && !keepsKeys;
+        Caller used = keepsKeys ? found.stable() : found.recognized();
+        Caller usedOnThread = keepsKeys ? own.stable() : own.recognized();
+        request.principal(used.principal()).tenant(used.tenant());
+        if (carriesSender) {
+            sender.headers().stream().filter(header -> header.name().equalsIgnoreCase(scopeHeader))
+                    .forEach(header -> request.header(scopeHeader, header.value()).headerIsNew(scopeHeader));
+        }
+        if (carriesSender || !used.equals(usedOnThread) || !objectHeaders.isEmpty()) {
+            request.earlierCaller(usedOnThread.principal(), usedOnThread.tenant());
+            if (ownSender != null && hasAccountKeys) {
+                sender = sender.withEarlier(without(ownSender.headers(), objectHeaders));
+            }
+        } else if (sender != null || !used.equals(found.declared())) {
+            // With a sender, the engine adds its accounts, and ignores a previous caller that is the same.
             request.previousCaller(found.declared().principal(), found.declared().tenant());
         }
-        if (sender != null) {
-            boolean hasAccountKeys = perCaller && !keepsKeys;
-            request.sender(sender, found.recognized().principal(), found.recognized().tenant(),
-                    (hasAccountKeys ? Sender.ACCOUNT_KEYS : 0) | (returnsNothing ? Sender.NO_RESPONSE : 0)
-                            | (inbound.isServiceCall() ? Sender.SERVICE_CALL : 0));
+        if (sender == null) {
+            return false;
         }
-        return perCaller && !scopedByHeader && found.recognized().principal() == null && sender != null
-                && !inbound.isServiceCall();
+
+        Caller recognized = found.recognized();
+        boolean isKnown = (perCaller ? recognized.principal() : recognized.tenant()) != null;
+        boolean isServiceCall = carriesSender ? submitter.isServiceCall() : inbound.isServiceCall();
+        // Even an empty response tells an unknown sender that its own work is done.
+        request.sender(sender, recognized.principal(), recognized.tenant(), (hasAccountKeys ? Sender.ACCOUNT_KEYS : 0)
+                | (returnsNothing && isKnown ? Sender.NO_RESPONSE : 0) | (isServiceCall ? Sender.SERVICE_CALL : 0));
+        return perCaller && scopeHeader.isEmpty() && !isKnown && !isServiceCall;
     }
 
-    private void warnOfLostCaller() {
-        if (!hasWarned.get() && RpcRequest.hasSeenCallers() && !hasWarned.getAndSet(true)) {
-            LOG.warn("Operation '" + operationName + "' was called without a caller, although remote calls name "
-                    + "theirs. If it does their work on another thread, one tenant can get another's result. Put the "
-                    + "tenant into its key, or call it on the call's own thread. Otherwise declare Scope.PUBLIC.");
-        }
+    private static List<Header> without(List<Header> headers, Set<String> names) {
+        return headers.stream().filter(header -> !names.contains(header.name())).toList();
+    }
+
+    private IdempotentException lostCaller() {
+        return new IdempotentException("misconfigured", "operation '" + operationName + "' has the scope "
+                + (perCaller ? "caller" : "tenant") + ", but the thread '" + Thread.currentThread().getName()
+                + "' has neither a " + (perCaller ? "caller" : "tenant") + " nor a request. It was not executed, "
+                + "because it could get another caller's result. Call it on the request's thread, or on a "
+                + "ThreadPoolTaskExecutor that is a bean. If it acts for nobody, wrap the call in "
+                + "IdempotentJob.run(() -> ...), or the Mono in IdempotentMonos.asJob(...), which keeps its records",
+                0, null, null);
     }
 }

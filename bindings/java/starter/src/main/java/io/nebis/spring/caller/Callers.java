@@ -5,7 +5,9 @@ import io.nebis.spring.IdempotentCallerResolver;
 import io.nebis.spring.web.CurrentRequest;
 import io.nebis.spring.web.InboundRequest;
 import java.security.Principal;
+import java.util.List;
 import java.util.Objects;
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.function.SingletonSupplier;
@@ -20,21 +22,64 @@ public final class Callers implements IdempotentCallerResolver {
      * @param recognized also with the user of Sa-Token or a Reactor context, and the tenant of the user object or
      *     MyBatis-Plus
      */
-    public record Found(Caller declared, Caller stable, Caller recognized) { }
+    public record Found(Caller declared, Caller stable, Caller recognized) {
+        static final Found NOBODY = new Found(Caller.NOBODY, Caller.NOBODY, Caller.NOBODY);
 
+        Found or(Found other) {
+            return new Found(declared.or(other.declared), stable.or(other.stable), recognized.or(other.recognized));
+        }
+    }
+
+    private static final List<String> REMOTE_SERVICES =
+            List.of("io.grpc.BindableService", "org.apache.dubbo.config.spring.ServiceBean");
+
+    private final ConfigurableBeanFactory beans;
     private final IdempotentCallerResolver bean;
     private final SingletonSupplier<MybatisTenant> mybatis;
+    /** Their calls may name a tenant or an account, although the application has no login. */
+    private final SingletonSupplier<Boolean> hasRemoteServices;
+    private final SingletonSupplier<Boolean> servesHttp;
 
     /** Uses the application's resolver bean, if it has one. */
     public Callers(ConfigurableBeanFactory beans) {
+        this.beans = beans;
         bean = beans.getBeanProvider(IdempotentCallerResolver.class).getIfAvailable();
         mybatis = SingletonSupplier.of(() -> new MybatisTenant(beans));
+        hasRemoteServices = SingletonSupplier.of(() -> REMOTE_SERVICES.stream().anyMatch(this::hasBean));
+        servesHttp = SingletonSupplier.of(() -> beans.getRegisteredScope("request") != null
+                || hasBean("org.springframework.web.server.WebHandler"));
     }
 
     /** Returns whether the application has a way to log users in. */
     public boolean hasUsers() {
         return bean != null || SaTokenLogin.AVAILABLE
                 || ClassUtils.isPresent("org.apache.shiro.SecurityUtils", Callers.class.getClassLoader());
+    }
+
+    /** Returns whether a scope lacks the user or tenant that the application's requests would give it. */
+    boolean misses(Caller caller, boolean perCaller) {
+        if (!perCaller) {
+            return caller.tenant() == null;
+        }
+        if (caller.principal() != null) {
+            return false;
+        }
+        boolean hasOwnResolver = bean != null && !(bean instanceof SecurityCaller);
+        if (!hasOwnResolver && hasUsers() && servesHttp.obtain()) {
+            return true;
+        }
+        return caller.tenant() == null
+                && (hasOwnResolver || mybatis.obtain().isPresent() || hasRemoteServices.obtain());
+    }
+
+    void carryIntoTasks() {
+        beans.getBeanProvider(TaskCallers.class).ifAvailable(tasks -> tasks.enable(this));
+    }
+
+    private boolean hasBean(String type) {
+        ClassLoader loader = beans.getBeanClassLoader();
+        return ClassUtils.isPresent(type, loader) && beans instanceof ListableBeanFactory all
+                && all.getBeanNamesForType(ClassUtils.resolveClassName(type, loader), true, false).length > 0;
     }
 
     /** With {@code acceptsText}, a user object without an id is named by its own {@code toString()}. */

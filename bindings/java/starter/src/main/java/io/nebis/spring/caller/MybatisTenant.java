@@ -22,6 +22,10 @@ final class MybatisTenant {
                         .findFirst().orElse(null);
     }
 
+    boolean isPresent() {
+        return handler != null;
+    }
+
     /** Returns null if the thread has no tenant. */
     String current() {
         try {

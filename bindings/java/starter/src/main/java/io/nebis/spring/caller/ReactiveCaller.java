@@ -9,6 +9,8 @@ import java.util.Objects;
 public record ReactiveCaller(Login login, InboundRequest request) {
     /** The context says nothing. */
     public static final ReactiveCaller NONE = new ReactiveCaller(null, null);
+    /** The context has no caller, and needs none. Like {@link #NONE}, it is compared by identity. */
+    public static final ReactiveCaller JOB = new ReactiveCaller(null, null);
 
     private static final ThreadLocal<ReactiveCaller> CURRENT = new ThreadLocal<>();
 

@@ -7,6 +7,7 @@ import java.io.InputStream;
 import java.lang.reflect.Method;
 import java.util.BitSet;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -20,36 +21,58 @@ import org.springframework.asm.MethodVisitor;
 import org.springframework.asm.Opcodes;
 import org.springframework.asm.SpringAsmInfo;
 import org.springframework.asm.Type;
+import org.springframework.core.BridgeMethodResolver;
+import org.springframework.util.ReflectionUtils;
 
 /** Finds calls such as {@code this.pay()} in a bean's byte code. They bypass the proxy. */
 final class SelfInvocations {
     /** Kotlin moves the body of an open suspend function to a static method, whose name has this suffix. */
     static final String SUSPEND_BODY = "$suspendImpl";
+    /** Kotlin fills in default arguments in a static method with this suffix, which takes the object first. */
+    private static final String WITH_DEFAULTS = "$default";
     /** For each opcode of the JVM specification: 4 plus the number of slots by which it grows the stack. */
     private static final String GROWTH =
             "4555555556655566555445656544444444444444444444343433333232344444444444444444444101011113255566643232"
             + "3232323232323232444433333332323245453344553434441331133333322222222454333232344444444445444344334433";
 
-    /** {@code from} is null unless the caller is one of the methods that are searched for. */
+    /** {@code from} is null for a constructor, and for an inner class that is not within a method. */
     record Call(String caller, Method from, Method callee) { }
 
     private record Stack(int height, BitSet self) { }
 
     private final Map<String, Method> targets = new HashMap<>();
     private final Set<Call> found = new LinkedHashSet<>();
+    /** The calls in methods that a subclass overrides, by signature. They count only if it calls those methods. */
+    private final Map<String, Set<Call>> inOverridden = new HashMap<>();
+    private final Set<String> calledOnSuper = new HashSet<>();
 
-    private SelfInvocations(List<Method> methods) {
-        methods.forEach(method -> targets.put(method.getName() + Type.getMethodDescriptor(method), method));
+    private SelfInvocations(Class<?> type) {
+        for (Method method : ReflectionUtils.getUniqueDeclaredMethods(type, method -> !method.isBridge())) {
+            targets.put(signatureOf(method), method);
+        }
+        // A generic supertype calls a method by the signature of its bridge.
+        ReflectionUtils.doWithMethods(type, bridge -> {
+            Method bridged = targets.get(signatureOf(BridgeMethodResolver.findBridgedMethod(bridge)));
+            if (bridged != null) {
+                targets.put(signatureOf(bridge), bridged);
+            }
+        }, Method::isBridge);
     }
 
-    static Set<Call> find(Class<?> type, List<Method> methods) {
-        SelfInvocations search = new SelfInvocations(methods);
-        for (Class<?> owner : methods.isEmpty() ? List.<Class<?>>of() : Supertypes.of(type).values()) {
+    static Set<Call> find(Class<?> type) {
+        SelfInvocations search = new SelfInvocations(type);
+        for (Class<?> owner : Supertypes.of(type).values()) {
             if (!Supertypes.isJdk(owner)) {
                 search.read(owner, owner.getName(), false);
             }
         }
+        search.inOverridden.forEach((signature, calls) ->
+                search.found.addAll(search.calledOnSuper.contains(signature) ? calls : Set.of()));
         return search.found;
+    }
+
+    private static String signatureOf(Method method) {
+        return method.getName() + Type.getMethodDescriptor(method);
     }
 
     /** In an inner class, the bean is the enclosing instance and not {@code this}. */
@@ -60,6 +83,13 @@ final class SelfInvocations {
                 return;
             }
             new ClassReader(code).accept(new ClassVisitor(SpringAsmInfo.ASM_VERSION) {
+                private Method enclosing;
+
+                @Override
+                public void visitOuterClass(String outerName, String method, String type) {
+                    enclosing = targets.get(method + type);
+                }
+
                 @Override
                 public void visitInnerClass(String name, String outerName, String innerName, int access) {
                     if (!inner && name.startsWith(file + "$") && (access & Opcodes.ACC_STATIC) == 0) {
@@ -75,9 +105,14 @@ final class SelfInvocations {
                                 "(" + type.substring(type.indexOf(';') + 1), generic, thrown);
                     }
                     String caller = className + "." + name.replaceFirst("^lambda\\$(.*)\\$\\d+$", "$1") + "()";
-                    return (access & (Opcodes.ACC_STATIC | Opcodes.ACC_BRIDGE)) != 0 ? null
-                            : new Tracker(caller, inner ? null : targets.get(name + type), inner,
-                                    Type.getDescriptor(owner));
+                    if ((access & (Opcodes.ACC_STATIC | Opcodes.ACC_BRIDGE)) != 0) {
+                        return null;
+                    }
+                    Method from = inner ? enclosing : targets.get(name + type);
+                    boolean isOverridden = !inner && from != null && (access & Opcodes.ACC_PRIVATE) == 0
+                            && from.getDeclaringClass() != owner && owner.isAssignableFrom(from.getDeclaringClass());
+                    return new Tracker(caller, from, inner, Type.getDescriptor(owner), !isOverridden ? found
+                            : inOverridden.computeIfAbsent(name + type, unused -> new HashSet<>()));
                 }
             }, ClassReader.SKIP_DEBUG | ClassReader.SKIP_FRAMES);
         } catch (IOException | IllegalArgumentException e) {
@@ -91,17 +126,19 @@ final class SelfInvocations {
         private final Method from;
         private final boolean inner;
         private final String beanType;
+        private final Set<Call> calls;
         private final Map<Label, Stack> jumps = new HashMap<>();
         /** The slots of the stack that hold the bean. */
         private BitSet self = new BitSet();
         private int height;
 
-        Tracker(String caller, Method from, boolean inner, String beanType) {
+        Tracker(String caller, Method from, boolean inner, String beanType, Set<Call> calls) {
             super(SpringAsmInfo.ASM_VERSION);
             this.caller = caller;
             this.from = from;
             this.inner = inner;
             this.beanType = beanType;
+            this.calls = calls;
         }
 
         @Override
@@ -157,8 +194,14 @@ final class SelfInvocations {
         public void visitMethodInsn(int opcode, String owner, String name, String type, boolean isInterface) {
             int sizes = Type.getArgumentsAndReturnSizes(type);
             int taken = (sizes >> 2) - (opcode == Opcodes.INVOKESTATIC ? 1 : 0);
-            if (opcode == Opcodes.INVOKEVIRTUAL || opcode == Opcodes.INVOKEINTERFACE) {
+            if (opcode == Opcodes.INVOKESPECIAL) {
+                calledOnSuper.add(name + type);
+            }
+            if (opcode != Opcodes.INVOKESTATIC) {
                 note(name + type, taken);
+            } else if (name.endsWith(WITH_DEFAULTS)) {
+                note(name.substring(0, name.length() - WITH_DEFAULTS.length())
+                        + type.replaceFirst("^\\(L[^;]*;(.*)ILjava/lang/Object;\\)", "($1)"), taken);
             }
             change(taken, sizes & 3);
         }
@@ -213,8 +256,8 @@ final class SelfInvocations {
 
         private void note(String signature, int taken) {
             Method callee = targets.get(signature);
-            if (callee != null && height >= taken && self.get(height - taken)) {
-                found.add(new Call(caller, from, callee));
+            if (callee != null && !callee.equals(from) && height >= taken && self.get(height - taken)) {
+                calls.add(new Call(caller, from, callee));
             }
         }
 

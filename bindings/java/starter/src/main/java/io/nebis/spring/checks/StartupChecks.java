@@ -51,10 +51,6 @@ public final class StartupChecks {
                 refusals.accept(refusal(method, fault, null));
             }
         }
-        for (SelfInvocations.Call call : SelfInvocations.find(type, methods)) {
-            LOG.warn(call.caller() + " calls " + describe(call.callee()) + " on 'this', so @Idempotent does NOT "
-                    + "protect that call. Move the method to another bean, or call it through an injected reference.");
-        }
         return methods;
     }
 

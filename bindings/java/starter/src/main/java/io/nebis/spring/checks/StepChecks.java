@@ -1,25 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.checks;
 
-import io.nebis.spring.Idempotent;
 import io.nebis.spring.method.IdempotentMethod;
 import io.nebis.spring.method.MethodKind;
 import io.nebis.spring.method.ValueCodec;
-import java.lang.reflect.Method;
-import java.lang.reflect.Modifier;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.List;
-import java.util.Set;
 import java.util.stream.Stream;
 import org.apache.commons.logging.LogFactory;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.core.ResolvableType;
-import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.config.TaskManagementConfigUtils;
-import org.springframework.util.ReflectionUtils;
 
 /** Stops the start for a step that cannot be protected. A request resumes by itself, so it would run again. */
 public final class StepChecks {
@@ -37,7 +29,7 @@ public final class StepChecks {
             throw new IllegalArgumentException("a step with @Async would run outside its request; remove @Async, and "
                     + "call the step through IdempotentContext.stepExecutor()");
         }
-        checkCallsOnThis(method);
+        CallsOnThis.check(method);
         if (holdsEntity(ResolvableType.forType(ValueCodec.valueType(method.method(), method.targetClass())), 0)) {
             LogFactory.getLog(StepChecks.class).warn("The step '" + method.name() + "' returns a JPA entity. A retry "
                     + "gets a copy, which does not show what later steps have changed, and so may take another branch. "
@@ -67,41 +59,5 @@ public final class StepChecks {
             throw new IllegalArgumentException("it has steps, which a rollback would undo; move @GlobalTransactional "
                     + "to a step");
         }
-    }
-
-    /** Follows the calls on {@code this} back from the step. A caller with a record of its own protects the effect. */
-    private static void checkCallsOnThis(IdempotentMethod step) {
-        List<Method> all = Arrays.stream(ReflectionUtils.getUniqueDeclaredMethods(step.targetClass()))
-                .filter(method -> !method.isBridge()).toList();
-        Set<SelfInvocations.Call> calls = SelfInvocations.find(step.targetClass(), all);
-        List<Method> unprotected = new ArrayList<>(List.of(step.method()));
-        for (int i = 0; i < unprotected.size(); i++) {
-            for (SelfInvocations.Call call : calls) {
-                if (!call.callee().equals(unprotected.get(i))) {
-                    continue;
-                }
-                Method from = call.from(); // null in an inner class
-                if (from == null || hasSteps(from)) {
-                    throw new IllegalArgumentException(describe(call));
-                }
-                if (AnnotatedElementUtils.hasAnnotation(from, Idempotent.class) || unprotected.contains(from)) {
-                    continue;
-                }
-                if (!Modifier.isPrivate(from.getModifiers())) { // a request in another bean may call it
-                    throw new IllegalArgumentException(describe(call));
-                }
-                unprotected.add(from);
-            }
-        }
-    }
-
-    private static boolean hasSteps(Method method) {
-        Idempotent annotation = AnnotatedElementUtils.findMergedAnnotation(method, Idempotent.class);
-        return annotation != null && annotation.steps().length > 0;
-    }
-
-    private static String describe(SelfInvocations.Call call) {
-        return call.caller() + " calls this step on 'this', so a retry would run it again; move the step to another "
-                + "bean, or call it through an injected reference";
     }
 }

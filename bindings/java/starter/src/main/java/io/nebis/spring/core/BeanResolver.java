@@ -8,6 +8,7 @@ import io.nebis.jni.Result;
 import io.nebis.spring.Idempotent;
 import io.nebis.spring.IdempotentOutcomeResolver;
 import io.nebis.spring.IdempotentOutcomeResolver.Finding;
+import io.nebis.spring.support.Jobs;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -90,7 +91,7 @@ final class BeanResolver extends NativeResolver {
         if (method == null) {
             return null;
         }
-        Future<Result> result = workers.submit(() -> askBean(question));
+        Future<Result> result = workers.submit(() -> Jobs.declare(() -> askBean(question)));
         try {
             return result.get(question.timeoutMillis(), TimeUnit.MILLISECONDS);
         } catch (ExecutionException e) {

@@ -6,6 +6,7 @@ import io.nebis.spring.IdempotentRecords;
 import io.nebis.spring.IdempotentTokenService;
 import io.nebis.spring.boot.NebisSettingsCustomizer;
 import io.nebis.spring.boot.RefreshWarning;
+import io.nebis.spring.caller.TaskCallers;
 import io.nebis.spring.effects.DataSourceWatcher;
 import io.nebis.spring.effects.DoubtResolver;
 import io.nebis.spring.effects.R2dbcWatcher;
@@ -91,8 +92,14 @@ public class IdempotentConfiguration {
 
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    static ExecutorHook nebisExecutorHook() {
-        return new ExecutorHook(List.of());
+    static TaskCallers nebisTaskCallers() {
+        return new TaskCallers();
+    }
+
+    @Bean
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    static ExecutorHook nebisExecutorHook(BeanFactory beans) {
+        return new ExecutorHook(List.of(beans.getBean(TaskCallers.class)::decorate));
     }
 
     @Bean

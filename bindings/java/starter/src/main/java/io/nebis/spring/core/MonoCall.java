@@ -56,7 +56,9 @@ final class MonoCall {
             // Code that was allowed to block before the claim is allowed to block after it.
             Scheduler scheduler =
                     Schedulers.isInNonBlockingThread() ? Schedulers.parallel() : Schedulers.boundedElastic();
-            return ContextCallers.find().map(found -> found == ReactiveCaller.NONE ? onThread : found)
+            boolean isJob = onThread == ReactiveCaller.NONE && !assembled.isBuilt() && ContextCallers.isJob(context);
+            ReactiveCaller otherwise = isJob ? ReactiveCaller.JOB : onThread;
+            return ContextCallers.find().map(found -> found == ReactiveCaller.NONE ? otherwise : found)
                     .flatMap(caller -> Mono.create(sink -> new MonoCall(method,
                             invocationFor(method, assembled, caller, context), caller, sink, scheduler).start()))
                     .doOnError(failure -> MonoAttempt.leaving(context, failure));

@@ -14,6 +14,7 @@ import io.nebis.spring.IdempotentException;
 import io.nebis.spring.IdempotentExceptionClassifier;
 import io.nebis.spring.IdempotentResponseProducer;
 import io.nebis.spring.StepFault;
+import io.nebis.spring.checks.CallsOnThis;
 import io.nebis.spring.checks.EntryPointChecks;
 import io.nebis.spring.checks.StartupChecks;
 import io.nebis.spring.checks.StepChecks;
@@ -142,6 +143,9 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
         SuspendChecks.checkCallerIsVisible(this, shared.beans());
         requests.registered(operation);
         EntryPointChecks.check(this, requests.hasNamedKey());
+        if (step == null) {
+            CallsOnThis.check(this);
+        }
         plan.registered(operation);
 
         exceptions = new ExceptionCodec(shared.valueJson(), targetClass.getClassLoader(), step != null);

@@ -72,6 +72,7 @@ final class RequestBuilder {
     private final Parameters parameters;
     private final HeaderReader headers;
     private final MethodKind kind;
+    private final CallerScope.Entry entry;
     /** A service may be called several times for one request, so it does not inherit that request's key. */
     private final boolean ownsKeyHeader;
     private final KeySource ownKey;
@@ -110,6 +111,11 @@ final class RequestBuilder {
         parameters = new Parameters(method.method());
         input = kind == MethodKind.CONTROLLER ? new ControllerInput(parameters, method.targetClass()) : null;
         headers = new HeaderReader(parameters);
+        entry = switch (method.kind()) {
+            case CONTROLLER -> CallerScope.Entry.CONTROLLER;
+            case LISTENER -> CallerScope.Entry.LISTENER;
+            case SERVICE -> readsMessages() ? CallerScope.Entry.SERVICE_WITH_MESSAGE : CallerScope.Entry.SERVICE;
+        };
         isStep = method.step().isPresent();
         item = method.step().map(Step::itemExpression).filter(source -> !source.isEmpty())
                 .map(this::parse).orElse(null);
@@ -207,7 +213,7 @@ final class RequestBuilder {
             bodyUse = parameters.readsRequest() ? BodyUse.STREAM : BodyUse.ARGUMENTS;
         }
         boolean businessKey = !bare && !keyInHeader;
-        scope = new CallerScope(shared.callers(), operation,
+        scope = new CallerScope(shared.callers(), operation, entry,
                 businessKey && returnsNothing && kind != MethodKind.CONTROLLER);
         if (bare) {
             if (parameters.hideInput() && bodyUse == BodyUse.NONE) {

@@ -8,6 +8,7 @@ import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 import org.apache.dubbo.common.constants.CommonConstants;
 import org.apache.dubbo.rpc.Constants;
@@ -24,11 +25,13 @@ final class DubboCall implements RpcCall {
 
     private final Invoker<?> invoker;
     private final Invocation invocation;
+    private final Attachments attachments;
     private final long start = System.nanoTime();
 
     DubboCall(Invoker<?> invoker, Invocation invocation) {
         this.invoker = invoker;
         this.invocation = invocation;
+        attachments = Attachments.of(invocation, invoker.getUrl().hasParameter(Constants.TOKEN_KEY));
     }
 
     /** Returns the class of the exported bean, or null if Dubbo does not know it. */
@@ -38,14 +41,14 @@ final class DubboCall implements RpcCall {
                 ? AopProxyUtils.ultimateTargetClass(provider.getServiceInstance()) : null;
     }
 
-    /** Dubbo's own token differs between the providers of one service. */
     @Override
     public List<Header> headers() {
-        boolean hasOwnToken = invoker.getUrl().hasParameter(Constants.TOKEN_KEY);
-        return invocation.getObjectAttachments().entrySet().stream()
-                .filter(one -> one.getValue() instanceof CharSequence || one.getValue() instanceof Number)
-                .filter(one -> !hasOwnToken || !Constants.TOKEN_KEY.equals(one.getKey()))
-                .map(one -> new Header(one.getKey(), one.getValue().toString())).toList();
+        return attachments.headers();
+    }
+
+    @Override
+    public Set<String> objectHeaders() {
+        return attachments.namesOfObjects();
     }
 
     /** Another bean may have the same interface, and the exported one may overload its method. */

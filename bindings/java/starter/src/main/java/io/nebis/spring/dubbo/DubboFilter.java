@@ -6,6 +6,7 @@ import io.nebis.spring.IdempotentException;
 import io.nebis.spring.rpc.RpcRequest;
 import java.lang.reflect.Method;
 import java.util.List;
+import java.util.Optional;
 import org.apache.dubbo.common.constants.CommonConstants;
 import org.apache.dubbo.common.extension.Activate;
 import org.apache.dubbo.rpc.Filter;
@@ -35,6 +36,8 @@ public final class DubboFilter implements Filter {
         return result.whenCompleteWithContext((response, failure) -> {
             if (response != null) {
                 request.responseHeaders().forEach(response::setAttachment);
+                Optional.ofNullable(request.keyDigest())
+                        .ifPresent(digest -> response.setAttachment(ReusedKeys.KEY_DIGEST, digest));
                 explainRefusal(response, call);
             }
         });

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.reactive;
 
+import io.nebis.spring.IdempotentContext;
+import io.nebis.spring.IdempotentJob;
 import io.nebis.spring.caller.Login;
 import io.nebis.spring.caller.ReactiveCaller;
 import io.nebis.spring.caller.SecurityCaller;
@@ -10,6 +12,7 @@ import org.springframework.security.core.Authentication;
 import org.springframework.security.core.context.ReactiveSecurityContextHolder;
 import org.springframework.util.ClassUtils;
 import reactor.core.publisher.Mono;
+import reactor.util.context.ContextView;
 
 /** Finds the caller in a subscriber's context. WebFlux and Spring Security may be absent. */
 public final class ContextCallers {
@@ -17,6 +20,15 @@ public final class ContextCallers {
             "org.springframework.security.core.Authentication", ContextCallers.class.getClassLoader());
 
     private ContextCallers() { }
+
+    /**
+     * Returns whether a context needs no caller. Spring puts an observation into that of a {@code @Scheduled} method. A
+     * protected method further out may have had its caller on a thread.
+     */
+    public static boolean isJob(ContextView context) {
+        return context.hasKey(IdempotentJob.class) || context.hasKey("micrometer.observation")
+                || context.hasKey(IdempotentContext.class);
+    }
 
     /** Emits {@link ReactiveCaller#NONE} if the context has neither a request nor a login. */
     public static Mono<ReactiveCaller> find() {

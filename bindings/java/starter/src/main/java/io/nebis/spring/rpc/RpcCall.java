@@ -4,11 +4,17 @@ package io.nebis.spring.rpc;
 import io.nebis.jni.Header;
 import java.lang.reflect.Method;
 import java.util.List;
+import java.util.Set;
 
 /** What a transport knows about a call that it is handling. */
 public interface RpcCall {
     /** Returns the metadata or attachments. */
     List<Header> headers();
+
+    /** Returns the names of those that were neither texts nor numbers. Release 0.8.0 did not see them. */
+    default Set<String> objectHeaders() {
+        return Set.of();
+    }
 
     /** Returns whether the client has called this protected method itself, and not one that leads to it. */
     boolean isMadeTo(Method method, Class<?> targetClass, EntryPoint entryPoint);

@@ -9,7 +9,12 @@ import io.nebis.spring.web.ControllerExchange;
 import io.nebis.spring.web.CurrentRequest;
 import io.nebis.spring.web.InboundRequest;
 import java.lang.reflect.Method;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.security.Principal;
+import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -23,8 +28,6 @@ import java.util.function.Supplier;
  * JVM inherits the request that makes it, and its own headers override that request's.
  */
 public final class RpcRequest implements InboundRequest {
-    private static final int MAX_SEEN_NAMES = 256;
-    private static final Set<String> SEEN_NAMES = ConcurrentHashMap.newKeySet();
     private static volatile Supplier<RpcRequest> carrier = () -> null;
 
     private final RpcCall call;
@@ -34,12 +37,11 @@ public final class RpcRequest implements InboundRequest {
     private final Set<String> keyHeaders = ConcurrentHashMap.newKeySet();
     private volatile InboundRequest outer = NONE;
     private volatile Method answering;
+    private volatile List<String> answeringKey = List.of();
 
     public RpcRequest(RpcCall call) {
         this.call = call;
         headers = call.headers();
-        headers.stream().filter(unused -> SEEN_NAMES.size() < MAX_SEEN_NAMES).map(Header::name)
-                .filter(name -> !SEEN_NAMES.contains(name)).forEach(SEEN_NAMES::add);
     }
 
     /** Names a transport's own context, which applications pass on to other threads. */
@@ -52,11 +54,6 @@ public final class RpcRequest implements InboundRequest {
         InboundRequest bound = CurrentRequest.get();
         RpcRequest carried = bound == NONE ? carrier.get() : null;
         return carried != null && carried.isServiceCall() ? carried : bound;
-    }
-
-    /** Returns whether a call to this process has named a tenant, an account or a credential. */
-    public static boolean hasSeenCallers() {
-        return SEEN_NAMES.stream().anyMatch(NativeRules::namesCaller);
     }
 
     /** Runs the work as part of this request. */
@@ -82,6 +79,7 @@ public final class RpcRequest implements InboundRequest {
         namesOfKey.forEach(name -> keyHeaders.add(name.toLowerCase(Locale.ROOT)));
         if (answering == null && call.isMadeTo(method, targetClass, entryPoint)) {
             answering = method;
+            answeringKey = namesOfKey;
         }
     }
 
@@ -95,9 +93,22 @@ public final class RpcRequest implements InboundRequest {
         return answering != null;
     }
 
-    /** Returns the call's own headers that hold a key. */
-    public List<Header> keys() {
-        return headers.stream().filter(header -> isKey(header.name())).toList();
+    /** Returns a digest of the called method, its key and its caller. It is null unless that key is a header. */
+    public String keyDigest() {
+        List<String> parts = new ArrayList<>();
+        headers(answeringKey, (name, value) -> parts.add(value));
+        if (parts.isEmpty()) {
+            return null;
+        }
+        parts.add(answering.toString());
+        headers.stream().filter(one -> NativeRules.namesCaller(one.name()))
+                .map(one -> one.name() + "=" + one.value()).sorted().forEach(parts::add);
+        try {
+            return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256")
+                    .digest(String.join("\n", parts).getBytes(StandardCharsets.UTF_8)));
+        } catch (NoSuchAlgorithmException everyJdkHasIt) {
+            throw new IllegalStateException(everyJdkHasIt);
+        }
     }
 
     /** Returns the headers for the response, with names in lower case. */

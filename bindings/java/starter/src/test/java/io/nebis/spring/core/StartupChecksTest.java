@@ -17,23 +17,21 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Flow;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.builder.SpringApplicationBuilder;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.core.env.Environment;
 import org.springframework.core.io.DefaultResourceLoader;
 import org.springframework.core.io.Resource;
 import org.springframework.http.ResponseEntity;
 
 /** A method is protected or named at start-up. */
-@ExtendWith(OutputCaptureExtension.class)
 class StartupChecksTest {
     static class Private {
         @Idempotent(settings = "key-rule=all-parameters")
@@ -154,6 +152,80 @@ class StartupChecksTest {
         }
     }
 
+    static class Checkout {
+        static final AtomicInteger PAYMENTS = new AtomicInteger();
+
+        public void checkout(long order) {
+            prepare(order);
+        }
+
+        private void prepare(long order) {
+            pay(order);
+        }
+
+        @Idempotent(keyExpression = "#order", scope = "public", recordExpireHours = 1)
+        public void pay(long order) {
+            PAYMENTS.incrementAndGet();
+        }
+    }
+
+    static class OnSuper extends Checkout {
+        @Override
+        public void checkout(long order) {
+            super.pay(order);
+        }
+    }
+
+    static class AtStart extends Checkout {
+        @Override
+        public void checkout(long order) { }
+
+        @Autowired
+        private void warmUp(Environment unused) {
+            pay(0);
+        }
+    }
+
+    abstract static class Template<T> {
+        public void receive(T event) {
+            handle(event);
+        }
+
+        public abstract void handle(T event);
+    }
+
+    static class Handler extends Template<String> {
+        @Override
+        @Idempotent(keyExpression = "#event", scope = "public", recordExpireHours = 1)
+        public void handle(String event) { }
+    }
+
+    static class ProtectedWays extends Checkout {
+        @Lazy
+        @Autowired
+        private ProtectedWays self;
+
+        @Override
+        public void checkout(long order) {
+            self.pay(order);
+        }
+
+        @Idempotent(keyExpression = "#order", scope = "public", recordExpireHours = 1)
+        public void payAll(long order) {
+            List.of(order).forEach(one -> hook(one));
+            new Runnable() {
+                @Override
+                public void run() {
+                    pay(order);
+                }
+            }.run();
+        }
+
+        protected void hook(long order) {
+            pay(order);
+        }
+    }
+
     @Test
     void whatAProxyCannotProtectStopsTheStart() {
         Map.of(Private.class, "private", Final.class, "final", Static.class, "static", Reactive.class,
@@ -178,13 +250,31 @@ class StartupChecksTest {
     }
 
     @Test
-    void callsOnThisAreNamed(CapturedOutput log) {
-        try (var context = Contexts.inMemory(Recursive.class).properties("spring.main.allow-circular-references=true")
-                .run()) {
-            assertThat(log).contains("Recursive.direct() calls", "Recursive.lambda() calls",
-                    "Recursive.reference() calls", "Recursive$1.run() calls").doesNotContain("throughProxy");
-            assertThat(context.getBean(Recursive.class).pay(1, "")).isEqualTo(1);
-            assertThat(context.getBean(Recursive.class).pay(1, "")).isEqualTo(1);
+    void aCallOnThisStopsTheStart() {
+        assertThatThrownBy(() -> application(Recursive.class).properties("spring.main.allow-circular-references=true")
+                .run().close()).hasMessageContainingAll("Recursive.direct()", "Recursive.lambda()",
+                        "Recursive.reference()", "Recursive.anonymous()", "on 'this'")
+                .hasMessageNotContaining("throughProxy");
+        Map.of(Checkout.class, "checkout", OnSuper.class, "checkout", AtStart.class, "warmUp", Handler.class, "receive")
+                .forEach((type, caller) -> assertThatThrownBy(() -> application(type).run().close())
+                        .hasMessageContaining(caller + "() calls this method on 'this'"));
+        try (var context = application(Checkout.class).run("--nebis.idempotent.enabled=false")) {
+            Checkout.PAYMENTS.set(0);
+            context.getBean(Checkout.class).checkout(1);
+            context.getBean(Checkout.class).checkout(1);
+            assertThat(Checkout.PAYMENTS).hasValue(2);
+        }
+    }
+
+    @Test
+    void aCallOnThisBelowAProtectedMethodIsAllowed() {
+        try (var context = application(ProtectedWays.class).run()) {
+            Checkout.PAYMENTS.set(0);
+            for (int i = 0; i < 2; i++) {
+                context.getBean(ProtectedWays.class).checkout(1);
+                context.getBean(ProtectedWays.class).payAll(2);
+            }
+            assertThat(Checkout.PAYMENTS).hasValue(3);
         }
     }
 

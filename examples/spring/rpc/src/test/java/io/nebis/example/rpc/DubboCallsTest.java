@@ -9,10 +9,12 @@ import static org.awaitility.Awaitility.await;
 import io.nebis.example.rpc.stock.StockApi;
 import io.nebis.jni.NativeEngine;
 import io.nebis.spring.Idempotent;
+import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.dubbo.config.annotation.DubboService;
@@ -24,10 +26,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.beans.factory.annotation.Autowired;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -37,13 +36,11 @@ import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.client.RestClient;
 
 /** Services that Dubbo's own scan exports from bean methods, and that call each other. */
-@ExtendWith(OutputCaptureExtension.class)
 @Tag("rpc")
 class DubboCallsTest {
     private static final FrameworkModel CONSUMERS = new FrameworkModel();
     private static ConfigurableApplicationContext app;
     private static String url;
-    private static String startLog;
     private static volatile Supplier<String> work;
 
     private final String order = UUID.randomUUID().toString();
@@ -136,7 +133,11 @@ class DubboCallsTest {
         Lines lines() {
             return new LineService();
         }
+    }
 
+    @Configuration(proxyBeanMethods = false)
+    @DubboComponentScan("io.nebis.example.rpc.calls")
+    static class Broadcasts {
         @Bean
         @DubboService(cluster = "broadcast")
         Caches caches() {
@@ -145,13 +146,12 @@ class DubboCallsTest {
     }
 
     @BeforeAll
-    static void start(CapturedOutput output) {
+    static void start() {
         Apps.loadRecords("record-of-a-line.sql");
         int port = Apps.freePort();
         app = Apps.start(List.of(Apps.DUBBO), List.of(Services.class, Checkout.class), "dubbo.protocol.port=" + port,
                 "spring.main.web-application-type=servlet", "server.port=0");
         url = "dubbo://" + Apps.LOOPBACK + ":" + port;
-        startLog = output.getAll();
     }
 
     @AfterAll
@@ -274,20 +274,53 @@ class DubboCallsTest {
     }
 
     @Test
-    void theSecondUseOfAPassedKeyDrawsAWarning(CapturedOutput output) {
+    void aRetryAcrossTheUpgradeDoesNotRunAgainForATenantThatIsAnObject() {
         Lines lines = remote(Lines.class);
-        work = () -> {
-            String first = lines.add(order);
-            assertThat(output.getAll()).doesNotContain("Lines.add twice");
-            assertThat(lines.add(order)).isEqualTo(first);
-            return first;
-        };
-        place(remote(Orders.class), order);
-        assertThat(output.getAll()).containsOnlyOnce("Lines.add twice, and Dubbo has passed its attachment");
+        Lines impatient = Apps.consumer(CONSUMERS, Lines.class, url, Duration.ofSeconds(2), 0);
+        UUID tenant = UUID.randomUUID();
+        for (boolean isUpgrade : List.of(true, false)) {
+            String key = order + isUpgrade;
+            for (boolean seesTenant : List.of(!isUpgrade, isUpgrade)) { // release 0.8.0 did not
+                attach("X-Order-Key", key, "user-id", "7");
+                if (seesTenant) {
+                    RpcContext.getClientAttachment().setObjectAttachment("tenant-id", tenant);
+                }
+                // Under a reserved key, a call waits until its timeout.
+                catchThrowable(() -> (seesTenant || isUpgrade ? lines : impatient).add(key));
+                assertThat(Apps.effects(app, key)).isOne();
+            }
+        }
     }
 
     @Test
-    void aBroadcastDrawsAWarning() {
-        assertThat(startLog).containsOnlyOnce("is exported with cluster").contains("CacheService.clear is exported");
+    void theSecondUseOfAPassedKeyIsRefused() {
+        Lines lines = remote(Lines.class);
+        work = () -> lines.add(order) + catchThrowable(() -> lines.add(order)).getMessage();
+        assertThat(place(remote(Orders.class), order)).contains("Lines.add twice with the same key");
+        assertThat(Apps.effects(app, order)).isOne();
+    }
+
+    @Test
+    void callsWithTheirOwnKeysOrTenantsAreReplayedToARetry() {
+        Lines lines = remote(Lines.class);
+        work = () -> Stream.of(List.of("1", "a"), List.of("2", "a"), List.of("2", "b")).map(call -> {
+            attach("X-Order-Key", order + call.get(0), "tenant-id", call.get(1));
+            return lines.add(order);
+        }).toList().toString();
+        Orders orders = remote(Orders.class);
+        assertThat(place(orders, order + "-outer")).isEqualTo(place(orders, order + "-again"));
+        assertThat(Apps.effects(app, order)).isEqualTo(3);
+    }
+
+    @Test
+    void aBroadcastStopsTheStart() {
+        Function<Boolean, ConfigurableApplicationContext> start = enabled -> Apps.start(List.of(Apps.DUBBO),
+                List.of(Broadcasts.class), "dubbo.protocol.port=" + Apps.freePort(), "logging.level.root=off",
+                "nebis.idempotent.enabled=" + enabled);
+        assertThatThrownBy(() -> start.apply(true).close())
+                .hasStackTraceContaining("CacheService.clear(): with cluster = \"broadcast\"");
+        try (ConfigurableApplicationContext withoutNebis = start.apply(false)) {
+            assertThat(Apps.localConsumer(withoutNebis, Caches.class).clear("prices")).isEqualTo("prices");
+        }
     }
 }

@@ -12,16 +12,19 @@ import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.nebis.example.rpc.calls.Note;
 import io.nebis.spring.Idempotent;
+import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.function.IntFunction;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.apache.dubbo.config.annotation.DubboService;
@@ -35,12 +38,19 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.springframework.amqp.core.Queue;
+import org.springframework.amqp.rabbit.connection.CachingConnectionFactory;
+import org.springframework.amqp.rabbit.core.RabbitAdmin;
+import org.springframework.amqp.rabbit.core.RabbitTemplate;
+import org.springframework.amqp.rabbit.listener.SimpleMessageListenerContainer;
 import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.scheduling.concurrent.ThreadPoolTaskExecutor;
 import org.springframework.transaction.annotation.Transactional;
 
 /** Without a duplicate, a client gets the same from a service with Nebis as from one without it. */
 @Tag("rpc")
 class ParityTest {
+    private static final String RABBIT = "amqp://admin:admin-secret@" + System.getenv("NEBIS_TEST_RABBITMQ");
     private static final FrameworkModel CONSUMERS = new FrameworkModel();
     private static final List<Side> SIDES = new ArrayList<>();
     private static volatile CompletableFuture<Void> entered;
@@ -56,6 +66,9 @@ class ParityTest {
 
         String external(String order);
     }
+
+    @SuppressWarnings("serial")
+    static class Pool extends ThreadPoolTaskExecutor { }
 
     @DubboService
     static class StockService implements Stock {
@@ -177,7 +190,8 @@ class ParityTest {
         for (boolean enabled : List.of(false, true)) {
             int port = Apps.freePort();
             GrpcServer server = new GrpcServer(List.of(Apps.DUBBO),
-                    List.of(SceneService.class, SceneService.Failing.class, Exported.class, StockService.class),
+                    List.of(SceneService.class, SceneService.Failing.class, Exported.class, StockService.class,
+                            Pool.class),
                     "nebis.idempotent.enabled=" + enabled, "dubbo.protocol.port=" + port);
             String url = "dubbo://" + Apps.LOOPBACK + ":" + port;
             SIDES.add(new Side(server, Apps.consumer(CONSUMERS, Stock.class, url, Apps.PATIENCE, 0),
@@ -280,6 +294,74 @@ class ParityTest {
             }
             awaitRows(side, order, 2);
         }
+    }
+
+    @Test
+    void theTenantFollowsIntoSpringsExecutorAndAPlainPoolIsRefused() {
+        dubboScene = DubboScene.VALUE.body;
+        for (Side side : SIDES) {
+            Stock bean = side.grpc().app.getBean(StockService.class);
+            Executor plain = task -> new Thread(task).start();
+            for (Executor pool : List.of(side.grpc().app.getBean(Pool.class), plain)) {
+                String order = UUID.randomUUID().toString();
+                boolean isRefused = side == SIDES.get(1) && pool == plain;
+                SceneService.scene = (call, observer) -> SceneService.reply(observer, CompletableFuture
+                        .supplyAsync(() -> bean.atomic(order), pool).exceptionally(Throwable::getMessage).join());
+                for (String tenant : List.of("a", "b")) {
+                    Note note = Note.newBuilder().setOrder(UUID.randomUUID().toString()).build();
+                    assertThat(side.grpc().send(SceneService.method("external"), note, CallOptions.DEFAULT,
+                            Map.of("tenant-id", tenant)).outcome()).contains(isRefused ? "neither a caller" : "done");
+                }
+                awaitRows(side, order, isRefused ? 0 : 2);
+            }
+        }
+    }
+
+    @Test
+    void aListenerNeedsNoCaller() {
+        dubboScene = DubboScene.VALUE.body;
+        CachingConnectionFactory broker = new CachingConnectionFactory(URI.create(RABBIT));
+        SimpleMessageListenerContainer container = new SimpleMessageListenerContainer(broker);
+        String order = UUID.randomUUID().toString();
+        new RabbitAdmin(broker).declareQueue(new Queue(order, false, false, true));
+        container.setQueueNames(order);
+        container.setMessageListener(message ->
+                SIDES.forEach(side -> side.grpc().app.getBean(StockService.class).atomic(order)));
+        container.start();
+        try {
+            new RabbitTemplate(broker).convertAndSend(order, "paid");
+            awaitRows(SIDES.get(1), order, SIDES.size());
+        } finally {
+            container.stop();
+            broker.destroy();
+        }
+    }
+
+    @Test
+    void eachTenantRunsWhateverTheTypeOfItsAttachment() {
+        dubboScene = DubboScene.VALUE.body;
+        for (Side side : SIDES) {
+            String order = UUID.randomUUID().toString();
+            UUID first = UUID.randomUUID();
+            for (Object tenant : List.of(first, UUID.randomUUID(), TimeUnit.DAYS, TimeUnit.HOURS, first)) {
+                RpcContext.getClientAttachment().setObjectAttachment("tenant-id", tenant);
+                assertThat(side.dubbo().atomic(order)).isEqualTo("done");
+            }
+            awaitRows(side, order, side == SIDES.get(0) ? 5 : 4);
+        }
+    }
+
+    @Test
+    void aTenantWithFieldsGetsOnlyItsOwnValue() {
+        dubboScene = DubboScene.VALUE.body;
+        String order = UUID.randomUUID().toString();
+        IntFunction<String> call = tenant -> {
+            RpcContext.getClientAttachment().setObjectAttachment("tenant-id", new int[] {tenant});
+            return SIDES.get(1).dubbo().atomic(order);
+        };
+        assertThat(List.of(call.apply(1), call.apply(1))).containsOnly("done");
+        assertThat(catchThrowable(() -> call.apply(2))).hasMessageContaining("other-credential");
+        awaitRows(SIDES.get(1), order, 1);
     }
 
     @Test
