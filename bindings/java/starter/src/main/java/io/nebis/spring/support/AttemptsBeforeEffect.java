@@ -41,8 +41,8 @@ public final class AttemptsBeforeEffect {
         List<Attempt> all = copy().stream().filter(Attempt::mayOwnThisThread).toList();
         if (!all.isEmpty() && !WARNED.getAndSet(true)) {
             LOG.warn("markEffectStart() was called on a thread that runs no protected method. It therefore counts for "
-                    + "every running method with marksEffectStart, unless the thread has another request. Their failure "
-                    + "then holds their keys. Call it before you pass the work to another thread.");
+                    + "every running method with marksEffectStart, unless the thread has another request. Their "
+                    + "failure then holds their keys. Call it before you pass the work to another thread.");
         }
         all.forEach(Attempt::suspectStart);
     }
