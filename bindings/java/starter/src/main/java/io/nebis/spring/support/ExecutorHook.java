@@ -10,6 +10,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.PriorityBlockingQueue;
 import java.util.concurrent.RejectedExecutionHandler;
 import java.util.concurrent.ThreadPoolExecutor;
+import org.springframework.aop.Advisor;
 import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.BeanPostProcessor;
@@ -19,11 +20,13 @@ import org.springframework.core.task.TaskDecorator;
 import org.springframework.core.task.TaskExecutor;
 import org.springframework.core.task.support.TaskExecutorAdapter;
 import org.springframework.scheduling.TaskScheduler;
+import org.springframework.scheduling.annotation.AsyncAnnotationBeanPostProcessor;
 import org.springframework.scheduling.concurrent.ConcurrentTaskExecutor;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskExecutor;
+import org.springframework.util.function.SingletonSupplier;
 
 /**
- * Carries context into the tasks of the executors that are Spring's own beans, and so into {@code @Async} methods.
+ * Carries context into the tasks of the executors of Spring that are beans or run {@code @Async} methods.
  *
  * <p>Each kind of context is a {@link TaskDecorator}, which runs on the submitting thread. It returns the task itself
  * if it has nothing to carry. Otherwise it must restore what it sets, because a full pool may run the task on the
@@ -31,6 +34,7 @@ import org.springframework.scheduling.concurrent.ThreadPoolTaskExecutor;
  */
 public final class ExecutorHook implements BeanPostProcessor, SmartInitializingSingleton, PriorityOrdered {
     private static final String DECORATOR = "taskDecorator";
+    private static final String DEFAULT_EXECUTOR = "defaultExecutor";
     private static final Set<String> TASK_CALLBACKS = Set.of("beforeExecute", "afterExecute");
 
     private final List<TaskDecorator> contexts;
@@ -50,7 +54,9 @@ public final class ExecutorHook implements BeanPostProcessor, SmartInitializingS
 
     @Override
     public Object postProcessAfterInitialization(Object bean, String name) {
-        if (bean instanceof TaskExecutor && !(bean instanceof TaskScheduler) && hook(bean) && !started) {
+        if (bean instanceof AsyncAnnotationBeanPostProcessor && field(bean, "advisor") instanceof Advisor async) {
+            hookDefaultExecutor(async.getAdvice());
+        } else if (hook(bean) && !started) {
             hookedAtStart.add(bean);
         }
         return bean;
@@ -64,8 +70,19 @@ public final class ExecutorHook implements BeanPostProcessor, SmartInitializingS
         hookedAtStart.clear();
     }
 
+    /** The executor of an {@code AsyncConfigurer} is often no bean. Spring asks for it at the first call. */
+    private void hookDefaultExecutor(Object advice) {
+        if (field(advice, DEFAULT_EXECUTOR) instanceof SingletonSupplier<?> configured) {
+            new DirectFieldAccessor(advice).setPropertyValue(DEFAULT_EXECUTOR, SingletonSupplier.of(() -> {
+                Object executor = configured.get();
+                hook(executor);
+                return executor;
+            }));
+        }
+    }
+
     private boolean hook(Object executor) {
-        if (executor == null || Mocks.isMock(executor)) {
+        if (!(executor instanceof TaskExecutor) || executor instanceof TaskScheduler || Mocks.isMock(executor)) {
             return false;
         }
         if (executor instanceof ConcurrentTaskExecutor) {

@@ -16,9 +16,14 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.springframework.context.annotation.AnnotatedBeanDefinitionReader;
+import org.springframework.context.annotation.Bean;
 import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.core.task.SimpleAsyncTaskExecutor;
 import org.springframework.core.task.support.TaskExecutorAdapter;
+import org.springframework.scheduling.annotation.Async;
+import org.springframework.scheduling.annotation.AsyncConfigurer;
+import org.springframework.scheduling.annotation.EnableAsync;
 import org.springframework.scheduling.concurrent.ConcurrentTaskExecutor;
 import org.springframework.scheduling.concurrent.SimpleAsyncTaskScheduler;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskExecutor;
@@ -45,6 +50,26 @@ class ExecutorHookTest {
         @Override
         public int compareTo(Report other) {
             return 0;
+        }
+    }
+
+    @EnableAsync
+    static class OwnExecutor {
+        @Bean
+        AsyncConfigurer configurer() {
+            return new AsyncConfigurer() {
+                @Override
+                public Executor getAsyncExecutor() {
+                    return new SimpleAsyncTaskExecutor();
+                }
+            };
+        }
+    }
+
+    static class Reports {
+        @Async
+        public CompletableFuture<String> context() {
+            return CompletableFuture.completedFuture(CONTEXT.get());
         }
     }
 
@@ -80,6 +105,13 @@ class ExecutorHookTest {
     @MethodSource("executors")
     void aTaskHasTheContextOfItsSubmitter(Executor executor) {
         assertThat(contextOn(start(executor))).isEqualTo("ann");
+    }
+
+    @Test
+    void theExecutorOfAnAsyncConfigurerNeedNotBeABean() {
+        new AnnotatedBeanDefinitionReader(beans).register(OwnExecutor.class, Reports.class);
+        start(new SimpleAsyncTaskScheduler());
+        assertThat(beans.getBean(Reports.class).context().join()).isEqualTo("ann");
     }
 
     @Test
