@@ -119,6 +119,16 @@ Request content_of(const nebis_request& from) {
     return request;
 }
 
+std::shared_ptr<const identify::RequestForms::Earlier> earlier_content_of(const nebis_request& from,
+                                                                          const std::vector<Header>& headers) {
+    auto earlier = std::make_shared<identify::RequestForms::Earlier>();
+    earlier->body = view(from.body);
+    if (from.received != nullptr) earlier->received.emplace(content_of(*from.received)).headers = headers;
+    if (!view(from.previous_key).empty())
+        earlier->previous_key = Header{std::string(own_key_header), std::string(view(from.previous_key))};
+    return earlier;
+}
+
 std::shared_ptr<const identify::RequestForms> forms_of(const nebis_request& from, const std::vector<Header>& headers) {
     const bool key_changed = !view(from.key).empty() && !view(from.previous_key).empty();
     const bool had_other_key = key_changed || from.received != nullptr ||
@@ -127,13 +137,18 @@ std::shared_ptr<const identify::RequestForms> forms_of(const nebis_request& from
     if (!had_other_key && (from.flags & ~std::uint64_t{NEBIS_SPRING_KEYS}) == 0 && from.field_count == 0)
         return nullptr;
     auto forms = std::make_shared<identify::RequestForms>();
-    if (from.received != nullptr) forms->received.emplace(content_of(*from.received)).headers = headers;
-    if (from.received != nullptr && from.received->received != nullptr && (from.flags & NEBIS_SPRING_KEYS) != 0)
-        forms->previous_received.emplace(content_of(*from.received->received)).headers = headers;
+    const bool is_spring = (from.flags & NEBIS_SPRING_KEYS) != 0;
+    if (from.received != nullptr && is_spring && (from.flags & NEBIS_SPRING_EARLIER_CONTENT) != 0) {
+        forms->earlier = earlier_content_of(*from.received, headers);
+    } else if (from.received != nullptr) {
+        forms->received.emplace(content_of(*from.received)).headers = headers;
+        if (from.received->received != nullptr && is_spring)
+            forms->previous_received.emplace(content_of(*from.received->received)).headers = headers;
+    }
     if ((from.flags & NEBIS_CALLER_CHANGED) != 0)
         forms->previous_caller = {std::string(view(from.previous_principal)), std::string(view(from.previous_tenant))};
     if (key_changed) forms->previous_key = Header{std::string(own_key_header), std::string(view(from.previous_key))};
-    forms->are_of_program = had_other_key && (from.flags & NEBIS_SPRING_KEYS) == 0;
+    forms->are_of_program = had_other_key && !is_spring;
     forms->arguments_vary = (from.flags & NEBIS_ARGUMENTS_VARY) != 0;
     forms->received_is_new = from.received != nullptr && (from.flags & NEBIS_RECEIVED_IS_NEW) != 0;
     forms->marks_writes = (from.flags & NEBIS_MARKS_WRITES) != 0;
@@ -172,7 +187,8 @@ nebis_status read_input(const char* function, const nebis_request* given, nebis_
         return misuse(std::string(function) +
                       ": request.parameters must point to parameter_count elements, 256 at most");
     constexpr std::uint64_t flags = NEBIS_CALLER_CHANGED | NEBIS_ARGUMENTS_VARY | NEBIS_HEADERS_ARE_NEW |
-                                    NEBIS_MARKS_WRITES | NEBIS_RECEIVED_IS_NEW | NEBIS_SPRING_KEYS;
+                                    NEBIS_MARKS_WRITES | NEBIS_RECEIVED_IS_NEW | NEBIS_SPRING_KEYS |
+                                    NEBIS_SPRING_EARLIER_CONTENT;
     if ((known.flags & ~flags) != 0)
         return misuse(std::string(function) + ": request.flags has an unknown flag; zero the struct first");
     if (known.field_count > (known.fields != nullptr ? payload::max_fields : 0))

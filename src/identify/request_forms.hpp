@@ -8,8 +8,10 @@
 #include <array>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace nebis::identify {
@@ -51,6 +53,13 @@ struct RequestForms {
         std::vector<std::string> earlier_names = {};  ///< `name` under each of the operation's previous names
     };
 
+    /// The content as an earlier release of the binding described it. Its key is `previous_key`.
+    struct Earlier {
+        std::string body;
+        std::optional<Request> received = {};     ///< the release before that one hashed `body`
+        std::optional<Header> previous_key = {};  ///< of the release before that one
+    };
+
     std::optional<Proxied> proxied = {};
 
     /// The request from which a framework made the arguments. It is hashed in their place. Key rules still read the
@@ -85,6 +94,7 @@ struct RequestForms {
     /// For a body that is an encoded copy: the size of the original, to which the limit applies.
     std::optional<std::size_t> sent_bytes = {};
     std::optional<Origin> origin = {};
+    std::shared_ptr<const Earlier> earlier = {};
 };
 
 /// Stored with the claims and responses of an operation's first origin, to tell them from those of a release without
@@ -117,5 +127,24 @@ inline const Request* received_form(const Request& request) noexcept {
 
 inline bool has_binary_body(const Request& request) noexcept { return request.forms && request.forms->binary_body; }
 inline bool has_envelope(const Request& request) noexcept { return request.forms && request.forms->envelope; }
+inline bool has_earlier_content(const Request& request) noexcept { return request.forms && request.forms->earlier; }
+
+/// The request with the key and the content that an earlier release of the binding gave it. It must have forms.
+inline Request with_earlier_forms(Request request) {
+    auto forms = std::make_shared<RequestForms>(*request.forms);
+    if (const auto key = std::exchange(forms->previous_key, std::nullopt))
+        std::ranges::replace_if(
+            request.headers, [&](const Header& header) { return header.name == key->name; }, *key);
+    if (forms->previous_received) forms->received = std::exchange(forms->previous_received, std::nullopt);
+    if (std::exchange(forms->received_is_new, false)) forms->received.reset();
+    if (const auto earlier = std::exchange(forms->earlier, nullptr)) {
+        request.body = earlier->body;
+        forms->received = earlier->received;
+        forms->received_is_new = earlier->received.has_value();
+        forms->previous_key = earlier->previous_key;
+    }
+    request.forms = std::move(forms);
+    return request;
+}
 
 }  // namespace nebis::identify

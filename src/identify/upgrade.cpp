@@ -117,6 +117,11 @@ Result<RequestHash> Identifier::hash_like(const Request& request, const RequestH
         return Error(ErrorKind::unsupported, "an instance with newer settings handles this request under another key",
                      {}, "finish the upgrade, and give all instances the same default-noise")
             .with_code("scheme-unknown");
+    if (has_earlier_content(request)) {
+        auto earlier = hash_like(with_earlier_forms(request), stored);
+        const bool is_of_earlier_form = stored.scheme == received_scheme && request.forms->earlier->received;
+        if (is_of_earlier_form || (earlier && *earlier == stored)) return earlier;
+    }
     // Code may call a listener's method directly. That call has no envelope, so only the arguments are compared.
     if (stored.scheme == received_scheme && request.arguments && request.binding.empty() && !has_envelope(request) &&
         !received_form(request)) {
@@ -147,8 +152,10 @@ Result<RequestHash> Identifier::hash_like(const Request& request, const RequestH
 }
 
 std::optional<RequestHash> Identifier::hash_with_other_noise(const Request& request, std::uint8_t scheme) const {
-    if (!has_other_noise()) return std::nullopt;
-    const auto made = state_->other_noise->hash(request, scheme);
+    // Earlier content still has the noise that the binding now takes out itself.
+    if (!has_other_noise() && !has_earlier_content(request)) return std::nullopt;
+    const Identifier& rules = has_other_noise() ? *state_->other_noise : *this;
+    const auto made = rules.hash(has_earlier_content(request) ? with_earlier_forms(request) : request, scheme);
     return made ? std::optional(*made) : std::nullopt;
 }
 

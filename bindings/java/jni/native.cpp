@@ -61,6 +61,7 @@ nebis_request read_request(Reader& in, ReceivedForms& received) {
         for (nebis_bytes* part : {&form.method, &form.path, &form.query, &form.content_type, &form.body})
             *part = in.bytes();
         form.arguments = static_cast<int>(in.number());
+        if ((request.flags & NEBIS_SPRING_EARLIER_CONTENT) != 0) form.previous_key = in.bytes();
         std::exchange(last, &form)->received = &form;
     }
     return request;

@@ -104,19 +104,8 @@ std::vector<PreviousKey> previous_keys_of_visitor(const OperationState& operatio
 }
 
 bool has_changed_form(const Request& request) {
-    return request.forms && (request.forms->received_is_new || request.forms->previous_received);
-}
-
-/// The request with the key and the content that an earlier release of the binding gave it.
-Request with_earlier_forms(Request request) {
-    auto forms = std::make_shared<identify::RequestForms>(*request.forms);
-    if (const auto key = std::exchange(forms->previous_key, std::nullopt))
-        std::ranges::replace_if(
-            request.headers, [&](const Header& header) { return header.name == key->name; }, *key);
-    if (forms->previous_received) forms->received = std::exchange(forms->previous_received, std::nullopt);
-    if (std::exchange(forms->received_is_new, false)) forms->received.reset();
-    request.forms = std::move(forms);
-    return request;
+    return request.forms &&
+           (request.forms->received_is_new || request.forms->previous_received || request.forms->earlier);
 }
 
 /// Release 0.8.0 of the Spring starter carried no caller into an executor's tasks, and saw no Dubbo attachment that is
@@ -151,8 +140,11 @@ std::optional<Request> with_retired_key(const OperationState& operation, const R
                                         const identify::Identity& current) {
     if (auto older = with_earlier_caller(request)) return older;
     const bool has_previous_key = request.forms && request.forms->previous_key;
-    if (has_changed_form(request) && (has_previous_key || current.source == KeyRule::Kind::all_parameters))
-        return with_earlier_forms(request);
+    const bool is_sent_key = current.source == KeyRule::Kind::header || current.source == KeyRule::Kind::token;
+    const bool key_follows_content =
+        identify::has_earlier_content(request) ? !is_sent_key : current.source == KeyRule::Kind::all_parameters;
+    if (has_changed_form(request) && (has_previous_key || key_follows_content))
+        return identify::with_earlier_forms(request);
     if (request.sender && request.sender->service_call) {
         const std::string& tenant = request.sender->service_call->tenant_without_accounts;
         const auto is_scope = [&](const Header& one) {
@@ -166,7 +158,7 @@ std::optional<Request> with_retired_key(const OperationState& operation, const R
             return older;
         }
     }
-    return has_previous_key ? std::optional(with_earlier_forms(request)) : std::nullopt;
+    return has_previous_key ? std::optional(identify::with_earlier_forms(request)) : std::nullopt;
 }
 
 /// Release 0.7.0 gave a call within a process the key of the outer request's accounts. That key is only read, because
@@ -235,7 +227,7 @@ bool PreviousKey::is_blocked_by(const Record& record) const noexcept {
 std::optional<RequestHash> PreviousKey::hash_for(const OperationState& operation, const Request& request,
                                                  const Record& record) const {
     if (is_of_previous_received && request.forms->previous_received)
-        return hash_for(operation, with_earlier_forms(request), record);
+        return hash_for(operation, identify::with_earlier_forms(request), record);
     const bool expired = is_final(record.status) && record.expire_time <= record.now;
     if (is_adopted || (is_only_read && expired)) return std::nullopt;
     if (is_retired) {

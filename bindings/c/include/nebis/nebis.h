@@ -153,7 +153,10 @@ enum {
     NEBIS_RECEIVED_IS_NEW = 16,
     /// For the Spring starter: the earlier keys, callers and forms are those of earlier releases of Nebis. They end by
     /// themselves, and `check-previous-keys` does not govern them. `received->received` may be an earlier form.
-    NEBIS_SPRING_KEYS = 32
+    NEBIS_SPRING_KEYS = 32,
+    /// With `NEBIS_SPRING_KEYS`: `received` is not hashed. It has the `body`, `received` and `previous_key` that an
+    /// earlier release gave this request.
+    NEBIS_SPRING_EARLIER_CONTENT = 64
 };
 
 enum {

@@ -2,6 +2,7 @@
 #include "runtime/call/parts/request_hasher.hpp"
 
 #include "base/coverage_point.hpp"
+#include "identify/request_forms.hpp"
 
 #include <utility>
 
@@ -22,7 +23,8 @@ std::optional<Error> RequestHasher::adopt_scheme(const BeginOutcome& outcome) {
 bool RequestHasher::make_comparable(const RequestHash& stored) {
     const identify::Identifier& identifier = ctx_.operation->identifier;
     if (!ctx_.request || stored == hash_) return true;
-    if (stored.scheme == hash_.scheme && !identifier.has_other_noise()) return true;
+    const bool has_other_hash = identifier.has_other_noise() || identify::has_earlier_content(*ctx_.request);
+    if (stored.scheme == hash_.scheme && !has_other_hash) return true;
     auto hash = identifier.hash_like(*ctx_.request, stored);
     if (!hash) return false;
     hash_ = *hash;
