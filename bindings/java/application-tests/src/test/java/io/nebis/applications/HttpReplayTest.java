@@ -15,7 +15,6 @@ import jakarta.servlet.Filter;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletRequestWrapper;
 import jakarta.servlet.http.HttpServletResponse;
-import jakarta.servlet.http.HttpSession;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -222,7 +221,9 @@ class HttpReplayTest {
 
         @PostMapping("/visit")
         @Idempotent(window = "5m")
-        public String visit(@ModelAttribute Owner owner, @RequestParam String view, Model model, HttpSession session) {
+        public String visit(@ModelAttribute Owner owner, @RequestParam String view, Model model,
+                            HttpServletRequest request) {
+            request.getSession();
             model.addAttribute("visit", "第" + RUNS.incrementAndGet());
             return view;
         }

@@ -13,7 +13,7 @@ public final class Request {
     private static final int ARGUMENTS_VARY = 2;
     private static final int HEADERS_ARE_NEW = 4;
     private static final int MARKS_WRITES = 8;
-    private static final int RECEIVED_IS_NEW = 16;
+    private static final int EARLIER_CONTENT = 64;
 
     private final List<Header> headers = new ArrayList<>();
     private final List<Header> fields = new ArrayList<>();
@@ -149,15 +149,26 @@ public final class Request {
         return this;
     }
 
-    /** Sets the form of the arguments that is hashed. Release 0.7.0 hashed those of {@link #arguments}. */
-    public Request canonicalArguments(byte[] json) {
-        flags |= RECEIVED_IS_NEW;
-        return received(new Request().arguments(json), false);
+    /** Sets the arguments, the received form and the previous key that an earlier release gives this request. */
+    public Request earlier(Request value) {
+        flags |= EARLIER_CONTENT;
+        received = value;
+        return this;
     }
 
-    /** Returns whether the body or the arguments are these bytes. */
-    public boolean hasBody(byte[] value) {
-        return Arrays.equals(body, value);
+    /** Returns the body or the arguments. */
+    public byte[] body() {
+        return body;
+    }
+
+    /** Returns the key of an operation with "own-key", or null. */
+    public String key() {
+        return key;
+    }
+
+    /** Returns what {@link #previousKey(String)} has set, or null. */
+    public String previousKey() {
+        return previousKey;
     }
 
     /** Returns whether anything is hashed in place of the arguments. */
@@ -286,7 +297,11 @@ public final class Request {
                 .text(item).text(stepArguments).bytes(savedArguments).text(previousKey).flag(received != null);
         for (Request form = received; form != null; form = form.received) {
             out.text(form.method).text(form.path).text(form.query).text(form.contentType).bytes(form.body)
-                    .flag(form.arguments).flag(form.received != null);
+                    .flag(form.arguments);
+            if ((flags & EARLIER_CONTENT) != 0) {
+                out.text(form.previousKey);
+            }
+            out.flag(form.received != null);
         }
         return out.array();
     }

@@ -7,7 +7,10 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 import io.nebis.spring.Idempotent;
 import jakarta.persistence.Entity;
 import jakarta.persistence.EntityManager;
+import jakarta.persistence.EntityManagerFactory;
 import jakarta.persistence.FetchType;
+import jakarta.persistence.GeneratedValue;
+import jakarta.persistence.GenerationType;
 import jakarta.persistence.Id;
 import jakarta.persistence.ManyToOne;
 import jakarta.persistence.OneToMany;
@@ -20,7 +23,10 @@ import org.hibernate.Hibernate;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.orm.jpa.SharedEntityManagerCreator;
+import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.support.TransactionTemplate;
 
 /** Hibernate's proxies, lazy collections and cycles in a stored value. */
 class EntityValuesTest {
@@ -60,6 +66,59 @@ class EntityValuesTest {
         @Transactional
         public Category lazy(UUID key) {
             return entities.find(Category.class, 2L);
+        }
+    }
+
+    @Entity
+    @Table(name = "tx_tickets")
+    public static class Ticket {
+        @Id
+        @GeneratedValue(strategy = GenerationType.IDENTITY)
+        private Long id;
+        private String seat;
+    }
+
+    static class Tickets {
+        @PersistenceContext
+        private EntityManager entities;
+
+        @Idempotent(keyExpression = "#key", scope = "public", recordExpireHours = 24)
+        @Transactional
+        public void create(UUID key, Ticket ticket) {
+            entities.persist(ticket);
+        }
+
+        @Idempotent(keyExpression = "#key", scope = "public", recordExpireHours = 24)
+        @Transactional
+        public void seat(UUID key, Ticket ticket) {
+            ticket.seat = "12A";
+        }
+    }
+
+    @Test
+    void aReplayFillsANewEntityButDoesNotChangeOneThatHasItsRow(@TempDir Path folder) {
+        try (var context = Application.on(Application.Server.MARIADB, true, folder)
+                .sources(Payments.class, Tickets.class).run()) {
+            JdbcTemplate jdbc = context.getBean(JdbcTemplate.class);
+            jdbc.execute("CREATE TABLE IF NOT EXISTS tx_tickets (id SERIAL PRIMARY KEY, seat VARCHAR(8))");
+            Tickets tickets = context.getBean(Tickets.class);
+            UUID key = UUID.randomUUID();
+            Ticket first = new Ticket();
+            Ticket retry = new Ticket();
+            tickets.create(key, first);
+            tickets.create(key, retry);
+            assertThat(retry.id).isNotNull().isEqualTo(first.id);
+
+            EntityManager entities =
+                    SharedEntityManagerCreator.createSharedEntityManager(context.getBean(EntityManagerFactory.class));
+            Runnable seat = () -> new TransactionTemplate(context.getBean(PlatformTransactionManager.class))
+                    .executeWithoutResult(status -> tickets.seat(key, entities.find(Ticket.class, first.id)));
+            seat.run();
+            assertThat(jdbc.update("UPDATE tx_tickets SET seat = NULL WHERE id = ? AND seat = '12A'", first.id))
+                    .isOne();
+            seat.run();
+            assertThat(jdbc.queryForObject("SELECT seat FROM tx_tickets WHERE id = ?", String.class, first.id))
+                    .isNull();
         }
     }
 

@@ -3,7 +3,6 @@ package io.nebis.spring.checks;
 
 import io.nebis.spring.Idempotent;
 import io.nebis.spring.IdempotentException;
-import io.nebis.spring.key.Parameters;
 import io.nebis.spring.method.MethodKind;
 import io.nebis.spring.method.ReturnTypes;
 import io.nebis.spring.method.ValueCodec;
@@ -62,16 +61,11 @@ public final class StartupChecks {
     }
 
     /** Refuses a method whose value cannot be replayed. */
-    public static void checkStorable(Method method, Class<?> targetClass, boolean losesOwnResponse) {
+    public static void checkStorable(Method method, Class<?> targetClass) {
         Class<?> stored = ValueCodec.storedClass(method, targetClass);
         if (!ReturnTypes.isStorable(stored)) {
             throw new IllegalArgumentException("a " + stored.getSimpleName() + " cannot be stored for duplicates; "
                     + "return data such as byte[] or a view's name, or set max-response-bytes=0 or the mode mark");
-        }
-        if (losesOwnResponse && stored == void.class && new Parameters(method)
-                .has(Set.of("jakarta.servlet.ServletResponse", "java.io.OutputStream", "java.io.Writer"))) {
-            LOG.warn(describe(method) + " writes its own response, so duplicates get an empty one. Return the "
-                    + "response, or set on-finished=refuse.");
         }
     }
 

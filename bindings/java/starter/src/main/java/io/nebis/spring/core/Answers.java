@@ -8,7 +8,6 @@ import io.nebis.jni.NativeRules;
 import io.nebis.jni.Outcome;
 import io.nebis.jni.Response;
 import io.nebis.spring.IdempotentException;
-import io.nebis.spring.IdempotentInvocation;
 import io.nebis.spring.RepeatSubmitException;
 import io.nebis.spring.listener.ListenerResults;
 import io.nebis.spring.listener.SkippedListener;
@@ -16,6 +15,7 @@ import io.nebis.spring.method.ExceptionCodec;
 import io.nebis.spring.method.MethodKind;
 import io.nebis.spring.method.ReturnTypes;
 import io.nebis.spring.method.ValueCodec;
+import io.nebis.spring.steps.StepCall;
 import io.nebis.spring.steps.StepReplay;
 import io.nebis.spring.web.ControllerExchange;
 import io.nebis.spring.web.InboundRequest;
@@ -23,6 +23,8 @@ import io.nebis.spring.web.UnfinishedRequest;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
@@ -70,6 +72,67 @@ final class Answers {
         return value;
     }
 
+    /** Returns whether the answer is a result as the method gave it, which the application's advice may change. */
+    boolean lacksAdvice(Answer answer, Invocation invocation) {
+        if (answer.outcome() != Outcome.REPLAYED || answer.notStored() || isHttp(answer.response())) {
+            return false;
+        }
+        // Advice does not see a reply that a gRPC method gives to its observer.
+        boolean returnsNothing = values.isVoid() || method.method().getReturnType() == void.class;
+        if (isFailure(answer)) {
+            boolean reachesCaller = kind != MethodKind.LISTENER && !method.isStep() && !method.returnsFuture();
+            return reachesCaller && returnsNothing == values.isVoid()
+                    && method.advice(invocation).isPending(answer.response(), false);
+        }
+        boolean isAcknowledgment =
+                kind == MethodKind.LISTENER && ListenerResults.acknowledgment(values.valueClass()) != null;
+        boolean isFromMethod =
+                "atomic".equals(method.mode()) || answer.response().header(BeanResolver.RESOLVED.name()) != null;
+        return !returnsNothing && !isAcknowledgment && !answer.notExecuted()
+                && method.advice(invocation).isPending(answer.response(), isFromMethod);
+    }
+
+    /** Delivers a result that {@link #lacksAdvice}. The advice cannot turn a refusal of Nebis into a value. */
+    Object deliverThroughAdvice(NativeCall call, Invocation invocation) throws Throwable {
+        method.replayRules().checkIgnoredFields(call.answer().response(), invocation);
+        boolean hasValue = !isFailure(call.answer());
+        AtomicBoolean delivered = new AtomicBoolean();
+        AtomicReference<Throwable> refusal = new AtomicReference<>();
+        try {
+            Object advised = method.advice(invocation).replay(invocation.target(), () -> {
+                try {
+                    Object value = method.asReturned(deliver(call, invocation, null));
+                    delivered.set(true);
+                    return value;
+                } catch (Throwable failure) {
+                    refusal.set(hasValue ? failure : null);
+                    throw failure;
+                }
+            });
+            if (refusal.get() == null) {
+                return advised;
+            }
+        } catch (Exception failure) {
+            if (refusal.get() == null) {
+                throw delivered.get() ? adviceFailed(failure, invocation) : failure;
+            }
+        }
+        throw refusal.get();
+    }
+
+    /** The advice's own exception would say that the request has failed, and the value may not be masked yet. */
+    private RepeatSubmitException adviceFailed(Exception failure, Invocation invocation) {
+        LOG.warn("Operation '" + method.name() + "' cannot replay a value, because advice has thrown a "
+                + failure.getClass().getName() + " after it got that value. If that advice has an effect of its own, "
+                + "give it @Order(2000).");
+        Optional.ofNullable(invocation.stepCall()).ifPresent(StepCall::interrupt);
+        return Problems.doneNotStored(null);
+    }
+
+    private static boolean isFailure(Answer answer) {
+        return answer.rejected() || ExceptionCodec.isException(answer.response());
+    }
+
     /** Is called for each exception that leaves the method. */
     void protectStatus(Throwable failure, Invocation invocation) {
         boolean isOpen = invocation.unfinished() != null || failure instanceof IdempotentException own
@@ -104,7 +167,8 @@ final class Answers {
         if (answer.notStored()) {
             throw answer.isOnlyCommitted() ? Problems.committed(committedMessage) : Problems.doneNotStored(null);
         }
-        if (answer.rejected() || ExceptionCodec.isException(stored)) {
+        method.replayRules().checkIgnoredFields(stored, invocation);
+        if (isFailure(answer)) {
             throw method.exceptions().decode(stored);
         }
         RepeatSubmitException refusal = method.replayRules().refusalOf(stored, invocation);
@@ -157,7 +221,7 @@ final class Answers {
                 return new StepReplay(method, values, method.exceptions(), invocation.stepCall(), answer).deliver();
             }
         }
-        boolean isStoredFailure = replayed && (answer.rejected() || ExceptionCodec.isException(answer.response()));
+        boolean isStoredFailure = replayed && isFailure(answer);
         if (finished && !isStoredFailure || outcome == Outcome.MISMATCH && invocation.built().keyIsHeader()) {
             method.secondCalls().check(invocation);
         }
@@ -202,7 +266,8 @@ final class Answers {
     private Object replay(NativeCall call, Invocation invocation) throws Throwable {
         Answer answer = call.answer();
         Response stored = answer.response();
-        boolean failed = answer.rejected() || ExceptionCodec.isException(stored);
+        method.replayRules().checkIgnoredFields(stored, invocation);
+        boolean failed = isFailure(answer);
         RepeatSubmitException late = failed ? null : method.replayRules().refusalOf(stored, invocation);
         if (late != null) {
             return Optional.ofNullable(duplicates).flatMap(made -> made.failureValue(invocation, late))
@@ -233,9 +298,11 @@ final class Answers {
         return stored.header(ControllerExchange.STORED_AS_HTTP) != null;
     }
 
-    private Object decode(Answer answer, IdempotentInvocation invocation) {
+    private Object decode(Answer answer, Invocation invocation) {
         try {
-            return values.decode(answer.response());
+            Object value = values.decode(answer.response());
+            invocation.filled().restore(answer.response());
+            return value;
         } catch (IOException | RuntimeException e) {
             // Jackson's message may quote the stored value.
             LOG.error("Operation '" + invocation.bizType() + "': a stored value cannot be read as "

@@ -164,7 +164,8 @@ final class AttemptResults {
 
     /** Encodes a value. */
     Result success(Object value) {
-        Result result = method.stored().success(value);
+        Result result = method.advice(invocation).stamp(
+                invocation.filled().addTo(method.stored().success(value), value), invocation.awaitsAdvice());
         if (stepCall != null) {
             return method.requests().stepArguments().withChanges(result, stepCall.changes(),
                     method.stored().maxResponseBytes());
@@ -225,7 +226,7 @@ final class AttemptResults {
                 FailureClassifier.typeNames(deciding), failedStep, method.classifier().engineFlags());
         boolean isNoReply = method.entryPoint().isNoReply(deciding);
         return end(isNoReply || FailureClassifier.isTemporary(deciding) ? Exit.TEMPORARY_EXCEPTION : Exit.EXCEPTION,
-                choice, carrying(encoded, replacement))
+                choice, carrying(method.advice(invocation).stampFailure(encoded, replacement != null), replacement))
                 .with(Circumstance.NO_REPLY, isNoReply)
                 .with(Circumstance.EXPLAINED, failedStep != 0 || method.classifier().isFinal(deciding))
                 .with(Circumstance.BUG, isBugAfterCompletion(deciding))
@@ -234,7 +235,8 @@ final class AttemptResults {
 
     AttemptEnd ofCommittedFailure(Throwable failure) {
         return end(Exit.COMMITTED_EXCEPTION, new Choice(choose(failure).declaration(), false),
-                Result.done(stamp(method.exceptions().encode(failure))))
+                method.advice(invocation).stampFailure(Result.done(stamp(method.exceptions().encode(failure))),
+                        invocation.awaitsAdvice()))
                 .with(Circumstance.NO_REPLY, method.entryPoint().isNoReply(failure));
     }
 

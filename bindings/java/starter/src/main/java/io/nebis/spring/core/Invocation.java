@@ -7,6 +7,7 @@ import io.nebis.spring.IdempotentException;
 import io.nebis.spring.IdempotentInvocation;
 import io.nebis.spring.NotExecutedException;
 import io.nebis.spring.listener.MessageWait;
+import io.nebis.spring.method.FilledArguments;
 import io.nebis.spring.method.MethodKind;
 import io.nebis.spring.rpc.RpcRequest;
 import io.nebis.spring.steps.StepCall;
@@ -26,6 +27,8 @@ final class Invocation implements IdempotentInvocation {
     private final InboundRequest request;
     private final ControllerExchange exchange;
     private final boolean nested;
+    private final FilledArguments filled;
+    private volatile boolean awaitsAdvice;
     private RequestBuilder.Built built;
     private RuntimeException buildFailure;
     private volatile ReplayRules.Arrival arrival;
@@ -40,6 +43,8 @@ final class Invocation implements IdempotentInvocation {
         this.request = request;
         this.exchange = exchange;
         this.nested = nested;
+        filled = owner.stored().watch(arguments(),
+                exchange != null || request instanceof RpcRequest remote && remote.isAnsweredBy(owner.method()));
     }
 
     static Invocation ofStep(ProtectedMethod step, MethodInvocation target, StepCaller caller) {
@@ -51,6 +56,19 @@ final class Invocation implements IdempotentInvocation {
 
     ProtectedMethod owner() {
         return owner;
+    }
+
+    FilledArguments filled() {
+        return filled;
+    }
+
+    /** Returns whether the method has been called, and the advice around it has not yet returned a value. */
+    boolean awaitsAdvice() {
+        return awaitsAdvice;
+    }
+
+    void awaitsAdvice(boolean awaits) {
+        awaitsAdvice = awaits;
     }
 
     /** Returns null unless the method is a step. */

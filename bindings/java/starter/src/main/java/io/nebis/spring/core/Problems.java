@@ -28,6 +28,10 @@ final class Problems {
         return repeat("duplicate", detail, null);
     }
 
+    static IdempotentException mismatch(String detail) {
+        return refusal("mismatch", detail, 0, null);
+    }
+
     static IdempotentException otherAddress() {
         return refusal("other-credential", "This request was already accepted from another address, with the same "
                 + "session or credential, so it was not executed.", 0, null);

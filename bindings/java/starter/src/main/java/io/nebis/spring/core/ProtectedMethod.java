@@ -485,6 +485,9 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
 
     Object answer(NativeCall call, Invocation invocation, boolean needsChecks) throws Throwable {
         try (call) {
+            if (needsChecks && answers.lacksAdvice(call.answer(), invocation)) {
+                return answers.deliverThroughAdvice(call, invocation);
+            }
             Object checked = needsChecks && kind != MethodKind.LISTENER && call.answer().outcome() == Outcome.REPLAYED
                     ? advice(invocation).check(invocation.target(),
                             () -> asReturned(answers.preview(call, invocation))) : AdviceChain.PASSED;

@@ -8,6 +8,7 @@ import io.nebis.jni.NativeRules;
 import io.nebis.jni.Response;
 import io.nebis.jni.Status;
 import io.nebis.spring.RepeatSubmitException;
+import io.nebis.spring.json.IgnoredFields;
 import io.nebis.spring.method.MethodKind;
 import io.nebis.spring.web.InboundRequest;
 import java.nio.charset.StandardCharsets;
@@ -15,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Pattern;
@@ -31,6 +33,7 @@ final class ReplayRules {
     private static final String TIME = "Nebis-Time";
     private static final String SERIES = "Nebis-Series";
     private static final String UNUSED_KEY = "Nebis-Unused-Key";
+    private static final String IGNORED_FIELDS = "Nebis-Ignored-Fields";
     private static final Pattern KEY_HEADER = Pattern.compile("(?i).*idempoten\\w*([-_](key|token|id))?");
     private static final long UNKNOWN_SERIES = 0;
 
@@ -77,6 +80,26 @@ final class ReplayRules {
 
     /** Returns the response to store. */
     Response stamp(Response response, Invocation invocation) {
+        String ignored = ignoredFieldsOf(invocation).map(IgnoredFields::stamp).orElse(null);
+        return stampArrival(ignored == null ? response : response.with(List.of(new Header(IGNORED_FIELDS, ignored))),
+                invocation);
+    }
+
+    /** Throws if the stored response is that of a call which differs in a field that its key leaves out. */
+    void checkIgnoredFields(Response stored, Invocation invocation) {
+        String ignored = stored.header(IGNORED_FIELDS);
+        if (ignored != null && ignoredFieldsOf(invocation).filter(own -> !own.match(ignored)).isPresent()) {
+            throw Problems.mismatch("The request was not executed, because it has the key of another one, from which "
+                    + "it differs only in a @JsonIgnore field. Name that field in keyExpression. If it may differ "
+                    + "between retries, make it transient.");
+        }
+    }
+
+    private static Optional<IgnoredFields> ignoredFieldsOf(Invocation invocation) {
+        return invocation.isBuilt() ? Optional.ofNullable(invocation.built().ignored()) : Optional.empty();
+    }
+
+    private Response stampArrival(Response response, Invocation invocation) {
         Arrival arrival = invocation.arrival();
         Header time = new Header(TIME, Long.toString(System.currentTimeMillis()));
         if (arrival == null) {

@@ -11,8 +11,9 @@ import io.nebis.spring.IdempotentInvocation;
 import io.nebis.spring.IdempotentKeyGenerator;
 import io.nebis.spring.caller.CallerScope;
 import io.nebis.spring.caller.Visitor;
-import io.nebis.spring.json.ArgumentJson;
 import io.nebis.spring.json.ArgumentSubstitutes;
+import io.nebis.spring.json.IgnoredFields;
+import io.nebis.spring.json.Noise;
 import io.nebis.spring.key.ArgumentForm;
 import io.nebis.spring.key.ControllerInput;
 import io.nebis.spring.key.ExpressionKey;
@@ -37,8 +38,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.apache.commons.logging.Log;
-import org.apache.commons.logging.LogFactory;
 import org.springframework.expression.EvaluationException;
 
 /** Turns the calls of one method into the engine's requests: key, arguments, headers and caller. */
@@ -56,10 +55,14 @@ final class RequestBuilder {
         }
     }
 
-    /** A call as the engine gets it. {@code visitor} is null unless an anonymous sender has its own window. */
-    record Built(Request request, boolean keyIsContent, boolean keyIsHeader, Visitor visitor) { }
+    /**
+     * A call as the engine gets it.
+     *
+     * @param visitor null unless an anonymous sender has its own window
+     * @param ignored null unless the key is a hash of arguments that the application's code has made
+     */
+    record Built(Request request, boolean keyIsContent, boolean keyIsHeader, Visitor visitor, IgnoredFields ignored) { }
 
-    private static final Log LOG = LogFactory.getLog(RequestBuilder.class);
     private static final byte[] NO_ARGUMENTS = {'{', '}'};
 
     private final Collaborators shared;
@@ -86,6 +89,7 @@ final class RequestBuilder {
     private NativeOperation operation;
     private NoiseNames noiseNames;
     private KeyNoise noise;
+    private Noise argumentNoise;
     private KeyParts keyParts;
     /** Null until the application has protobuf messages among its arguments. */
     private volatile ArgumentForm messageForm;
@@ -93,6 +97,7 @@ final class RequestBuilder {
     private CallerScope scope;
     private BodyUse bodyUse = BodyUse.NONE;
     private boolean bare;
+    private boolean keyIsAllParameters;
     private boolean keyIsToken;
     private boolean keyInHeader;
     /** The headers that the engine reads; null if it may read any. */
@@ -196,6 +201,8 @@ final class RequestBuilder {
             return;
         }
 
+        argumentNoise = Noise.of(operation.argumentNoise());
+        keyIsAllParameters = "all-parameters".equals(operation.setting("key-rule"));
         Set<String> names = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
         names.addAll(operation.list("key-from-header"));
         operation.list("key-from-token").stream().limit(1).forEach(names::add);
@@ -220,17 +227,19 @@ final class RequestBuilder {
                 throw new IllegalArgumentException("it reads its input from a stream or the raw request, so its "
                         + "arguments do not identify a request; set keyFromHeader or keyExpression");
             }
-            if (input != null && input.readsSession()) {
-                LOG.warn("Operation '" + operation.name() + "' reads the session, which is not a part of its content. "
-                        + "The same form with another cart in the session counts as a repeat, and does not run. Put "
-                        + "what differs into the request, as with a hidden field, or set keyExpression.");
-            }
             if (ownsKeyHeader) {
                 names.addAll(List.of("Idempotency-Key", "X-Idempotent-Token"));
             } else if (!parameters.anyHashed()) {
                 throw new IllegalArgumentException("it has no argument that identifies a request; add one, or set "
                         + "keyGenerator or keyFromHeader");
             }
+        }
+        if ((bare || keyIsAllParameters) && input != null && input.readsSession()) {
+            throw new IllegalArgumentException("its key is its content, but it also reads the session, so the same "
+                    + "form with another cart in the session would not run. Name the key, as with keyExpression = "
+                    + "\"#cartId\" or keyFromHeader = \"Idempotency-Key\". To keep the keys, send all that tells "
+                    + "two requests apart in the form, and replace an HttpSession parameter by the field "
+                    + "`@Autowired HttpSession session`");
         }
         names.addAll(operation.list("scope-header"));
         names.addAll(operation.list("hash-headers"));
@@ -262,10 +271,13 @@ final class RequestBuilder {
             request.headersAreNew();
         }
         Request afterAdvice;
+        AtomicBoolean keyIsHash = new AtomicBoolean(keyIsContent || keyIsAllParameters);
         try {
             afterAdvice = addContent(request, invocation, keyIsContent);
-            String key = ownKey == null ? null : addOwnKey(request, invocation);
-            addMessageFields(request, invocation, key);
+            if (ownKey != null) {
+                addOwnKey(request, invocation, () -> keyIsHash.set(true));
+            }
+            addMessageForms(request, invocation, keyIsContent || keyIsAllParameters);
         } catch (IOException e) {
             throw misconfigured(invocation, "its arguments cannot be hashed; mark the fields that form a cycle or are "
                     + "not data as transient or @JsonIgnore", e);
@@ -282,12 +294,25 @@ final class RequestBuilder {
         if (afterAdvice != null && !wasRecordedAsSent(request)) {
             request.replaceReceived(afterAdvice);
         }
-        return new Built(request, keyIsContent, keyInHeader || bare && !keyIsContent, visitor);
+        return new Built(request, keyIsContent, keyInHeader || bare && !keyIsContent, visitor,
+                keyIsHash.get() ? ignoredFields(invocation) : null);
     }
 
-    private String addOwnKey(Request request, Invocation invocation) {
+    /** A client or a broker cannot send an ignored field, so its value says nothing about their requests. */
+    private IgnoredFields ignoredFields(Invocation invocation) {
+        return invocation.exchange() != null || invocation.owner().kind() == MethodKind.LISTENER ? null
+                : new IgnoredFields(parameters.names(), parameters.hashed(), invocation.arguments(), argumentNoise,
+                        shared.valueJson().fields());
+    }
+
+    /** {@code onObject} runs if the key has the hash of an object. */
+    private void addOwnKey(Request request, Invocation invocation, Runnable onObject) {
         AtomicBoolean hadNoise = new AtomicBoolean();
-        String key = ownKey.key(invocation, noise.isEmpty() ? keyParts : new KeyParts(shared.argumentJson(), object -> {
+        String key = ownKey.key(invocation, new KeyParts(shared.argumentJson(), object -> {
+            onObject.run();
+            if (noise.isEmpty()) {
+                return noiseNames.removeFrom(object);
+            }
             JsonNode before = noiseNames.removeFrom(object.deepCopy());
             JsonNode after = noise.removeFrom(before, object, invocation.arguments());
             hadNoise.compareAndSet(false, !after.equals(before));
@@ -297,28 +322,20 @@ final class RequestBuilder {
         if (hadNoise.get()) {
             request.previousKey(ownKey.key(invocation, keyParts));
         }
-        return key;
     }
 
     /** Equal protobuf messages may have other bytes, unless a broker delivers them again. */
-    private void addMessageFields(Request request, Invocation invocation, String keyOfBytes) throws IOException {
-        ArgumentJson byFields = shared.argumentJson().byMessageFields();
-        if (byFields == null || request.hasReceivedForm() || invocation.owner().kind() == MethodKind.LISTENER) {
+    private void addMessageForms(Request request, Invocation invocation, boolean keyIsContent) throws IOException {
+        boolean isListener = invocation.owner().kind() == MethodKind.LISTENER;
+        if (shared.argumentJson().byMessageDigests() == null || request.hasReceivedForm()
+                || isListener && usesMessageIds() && !keyIsAllParameters) {
             return;
         }
         if (messageForm == null) {
-            messageForm = new ArgumentForm(byFields, parameters, operation.argumentNoise(),
-                    invocation.owner().entryPoint().ownsKeyHeader(), noiseNames::removeFrom);
+            messageForm = new ArgumentForm(shared.argumentJson(), parameters, operation.argumentNoise(), noiseNames,
+                    invocation.owner().entryPoint().ownsKeyHeader(), isListener);
         }
-        byte[] json = messageForm.write(invocation.arguments());
-        if (request.hasBody(json)) {
-            return;
-        }
-        request.canonicalArguments(json);
-        String key = hasBusinessKey() ? messageForm.key(ownKey, invocation) : null;
-        if (key != null && !key.equals(keyOfBytes)) {
-            request.key(key).previousKey(keyOfBytes);
-        }
+        messageForm.apply(request, invocation, hasBusinessKey() ? ownKey : null, keyIsContent);
     }
 
     /** Says which other requests may undo this one; see {@link ReplayRules}. */
@@ -347,7 +364,7 @@ final class RequestBuilder {
             throw misconfigured(invocation, "an expression in `arguments` failed: " + e.getMessage(), e);
         }
         fields.addTo(request, invocation, keyParts);
-        return new Built(request, false, false, null);
+        return new Built(request, false, false, null, null);
     }
 
     private ExpressionKey parse(String expression) {

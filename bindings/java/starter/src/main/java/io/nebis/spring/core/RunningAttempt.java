@@ -139,6 +139,7 @@ final class RunningAttempt implements Execution, AttemptContext {
         Object value = null;
         try {
             value = inner != null ? enter(inner) : copy.proceed();
+            invocation.awaitsAdvice(false);
         } catch (Exception failure) {
             // Seata rolls its transaction back for any exception.
             if (method.beginsGlobalTransaction() || method.entryPoint().replyDespite(copy, failure) == null) {
@@ -197,7 +198,8 @@ final class RunningAttempt implements Execution, AttemptContext {
 
     /** A record that commits with the method's transaction cannot wait for Spring to render the response. */
     private Result success(Object value) {
-        if (exchange == null || method.returnsFuture() || method.advice(invocation).mayChangeValue()) {
+        if (exchange == null || method.returnsFuture()
+                || method.advice(invocation).mayChangeValue() && !method.stored().writesOwnResponse()) {
             return results.success(value);
         }
         Function<Response, Result> rendered = results.beforeRendering(value, exchange);
@@ -417,6 +419,7 @@ final class RunningAttempt implements Execution, AttemptContext {
             results.enteredFrom(caller);
             invocation.refuseIfExpired(call);
             results.starting();
+            invocation.awaitsAdvice(true);
             CrashHooks hooks = method.crashHooks();
             MethodInvocation replying = method.entryPoint().returningReply(target);
             Object value = method.plan().runInside(this, hooks == null ? replying : hooks.aroundMethod(replying));

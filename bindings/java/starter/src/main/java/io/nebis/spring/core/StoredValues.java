@@ -5,7 +5,11 @@ import io.nebis.jni.NativeOperation;
 import io.nebis.jni.Response;
 import io.nebis.jni.Result;
 import io.nebis.spring.checks.StartupChecks;
+import io.nebis.spring.json.FieldJson;
+import io.nebis.spring.json.FilledFields;
 import io.nebis.spring.json.ValueJson;
+import io.nebis.spring.key.Parameters;
+import io.nebis.spring.method.FilledArguments;
 import io.nebis.spring.method.MethodKind;
 import io.nebis.spring.method.ReturnTypes;
 import io.nebis.spring.method.SettledValueCheck;
@@ -14,6 +18,7 @@ import io.nebis.spring.web.HttpValues;
 import java.io.IOException;
 import java.lang.reflect.Method;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
@@ -26,8 +31,16 @@ final class StoredValues {
     private static final List<String> CHECKS_OF_VALUES = List.of(
             "org.springframework.security.access.prepost.PostAuthorize",
             "org.springframework.security.access.prepost.PostFilter");
+    private static final Set<String> OWN_RESPONSES =
+            Set.of("jakarta.servlet.ServletResponse", "java.io.OutputStream", "java.io.Writer");
 
     private final Method method;
+    private final Class<?> targetClass;
+    private final FieldJson fields;
+    private final boolean[] hashed;
+    private final boolean watchesArguments;
+    private final boolean mayRenderView;
+    private final boolean writesOwnResponse;
     private final boolean storesValues;
     private final boolean storesResponses;
     private final boolean needsExactReplay;
@@ -39,6 +52,7 @@ final class StoredValues {
 
     StoredValues(ProtectedMethod owner, ValueJson json) {
         method = owner.method();
+        targetClass = owner.targetClass();
         NativeOperation operation = owner.operation();
         boolean controller = owner.kind() == MethodKind.CONTROLLER;
         storesValues = !"mark".equals(owner.mode()) && !"0".equals(operation.setting("max-response-bytes"));
@@ -48,9 +62,16 @@ final class StoredValues {
         maxResponseBytes = Math.max(bytes(operation, "max-response-bytes"), bytes(operation, "max-spilled-bytes"));
         maxCapturedBytes = owner.needsAcceptance() ? Integer.MAX_VALUE : maxResponseBytes;
         if (storesValues && !(storesResponses && "execute".equals(owner.mode()))) {
-            StartupChecks.checkStorable(method, owner.targetClass(), controller && !storesResponses);
+            StartupChecks.checkStorable(method, targetClass);
         }
-        codec = new ValueCodec(method, owner.targetClass(), json, maxResponseBytes);
+        codec = new ValueCodec(method, targetClass, json, maxResponseBytes);
+        fields = json.fields();
+        watchesArguments = storesValues && !owner.isStep() && owner.kind() != MethodKind.LISTENER;
+        mayRenderView = controller && !HttpValues.isEntity(codec.valueClass())
+                && !owner.hasAnnotation("org.springframework.web.bind.annotation.ResponseBody");
+        Parameters parameters = new Parameters(method);
+        hashed = parameters.hashed();
+        writesOwnResponse = controller && codec.isVoid() && parameters.has(OWN_RESPONSES);
         if (storesValues) {
             operation.declareValues(!codec.isVoid(), new SettledValueCheck(codec));
         }
@@ -78,8 +99,19 @@ final class StoredValues {
         return codec;
     }
 
+    /** Returns whether the method is a controller whose response is not its value. */
+    boolean writesOwnResponse() {
+        return writesOwnResponse;
+    }
+
+    /** Call it before a call's advice runs. A remote client sees the arguments again only in a view. */
+    FilledArguments watch(Object[] arguments, boolean answersClient) {
+        return !watchesArguments || answersClient && !mayRenderView ? FilledArguments.UNSEEN
+                : new FilledArguments(new FilledFields(arguments, hashed, targetClass, fields), maxResponseBytes);
+    }
+
     Result success(Object value) {
-        if (!storesValues && !codec.isVoid()) {
+        if (!storesValues && !codec.isVoid() || writesOwnResponse && !storesResponses) {
             return Result.doneNotStored();
         }
         Object body = storesResponses ? HttpValues.bodyOf(value) : null;
@@ -93,9 +125,12 @@ final class StoredValues {
                         + "a list or a LinkedHashMap", null);
                 return Result.doneNotStored();
             }
-            if (!readBack && value != null) {
+            boolean isByFields = FieldJson.wrote(response.body());
+            if (value != null && !(readBack && isByFields)) {
                 readBack = true;
-                checkReplay(value, response);
+                if (changesInReplay(value, response) && !isByFields) {
+                    return Result.doneNotStored();
+                }
             }
             return Result.done(response);
         } catch (IOException | RuntimeException e) {
@@ -108,17 +143,22 @@ final class StoredValues {
         return (int) DataSize.parse(operation.setting(key).replace("iB", "B")).toBytes();
     }
 
-    /** Reads the first value back, so that a type that cannot be replayed shows before the first duplicate. */
-    private void checkReplay(Object value, Response response) {
+    /**
+     * Reads a value back. The application's JSON may lose a part of any value. The fields lose nothing, so only the
+     * first such value is read, to show a type that cannot be replayed before the first duplicate.
+     */
+    private boolean changesInReplay(Object value, Response response) {
         try {
             if (!codec.replaysEqually(value, response)) {
-                warnOnce("changes when it is read back from its JSON, so duplicates will get a different one; declare "
-                        + "concrete types or add @JsonTypeInfo", null);
+                warnOnce("changes when it is read back from its JSON, so it cannot be replayed; declare concrete "
+                        + "types or add @JsonTypeInfo", null);
+                return true;
             }
         } catch (IOException | RuntimeException e) {
             warnOnce("cannot be read back from its JSON, so duplicates will learn only that the request is done; "
                     + "declare concrete types or add @JsonTypeInfo", e);
         }
+        return false;
     }
 
     private void warnOnce(String what, Exception cause) {

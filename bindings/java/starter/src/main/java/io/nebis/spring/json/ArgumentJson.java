@@ -61,20 +61,28 @@ public final class ArgumentJson {
                     SerializationFeature.FLUSH_AFTER_WRITE_VALUE)
             .build();
 
-    private final boolean readsMessageFields;
-    /** Null until a protobuf message has been written as bytes. */
+    private enum MessageForm { BYTES, FIELDS, DIGESTS }
+
+    private final MessageForm messageForm;
+    /** Both are null until a protobuf message has been written as bytes. */
     private volatile ArgumentJson byMessageFields;
+    private volatile ArgumentJson byMessageDigests;
 
     /** Creates a writer that takes the bytes of a protobuf message, as release 0.7.0 did. */
     public ArgumentJson() {
-        this(false);
+        this(MessageForm.BYTES);
     }
 
-    private ArgumentJson(boolean readsMessageFields) {
-        this.readsMessageFields = readsMessageFields;
+    private ArgumentJson(MessageForm messageForm) {
+        this.messageForm = messageForm;
     }
 
-    /** Returns the writer that takes the fields of a protobuf message. It is null until this one has met a message. */
+    /** Returns the writer for use within {@link MessageDigests}. It is null until this one has met a message. */
+    public ArgumentJson byMessageDigests() {
+        return byMessageDigests;
+    }
+
+    /** Returns the writer that takes the fields of a protobuf message by their names, as release 0.8.0 did. */
     public ArgumentJson byMessageFields() {
         return byMessageFields;
     }
@@ -142,11 +150,18 @@ public final class ArgumentJson {
                 return ArgumentSubstitutes.serializer(EventSources::payloadOf);
             }
             if (annotated instanceof AnnotatedClass
-                    && Supertypes.of(annotated.getRawType()).containsKey("com.google.protobuf.Message")) {
-                if (readsMessageFields) {
+                    && Supertypes.of(annotated.getRawType()).containsKey("com.google.protobuf.MessageLite")) {
+                boolean isLite = !Supertypes.of(annotated.getRawType()).containsKey("com.google.protobuf.Message");
+                if (messageForm == MessageForm.DIGESTS) {
+                    return MessageDigests.serializer(isLite);
+                }
+                if (messageForm == MessageForm.FIELDS && !isLite) {
                     return ArgumentSubstitutes.serializer(ProtobufFields::of);
                 }
-                byMessageFields = byMessageFields == null ? new ArgumentJson(true) : byMessageFields;
+                if (messageForm == MessageForm.BYTES && byMessageDigests == null) {
+                    byMessageFields = new ArgumentJson(MessageForm.FIELDS);
+                    byMessageDigests = new ArgumentJson(MessageForm.DIGESTS);
+                }
             }
             return annotated instanceof AnnotatedClass
                     ? ArgumentSubstitutes.find(annotated.getRawType(), mapper) : null;

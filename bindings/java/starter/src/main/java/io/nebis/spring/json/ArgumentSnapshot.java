@@ -6,13 +6,13 @@ import java.io.ByteArrayInputStream;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.annotation.Annotation;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.IdentityHashMap;
@@ -149,7 +149,7 @@ public final class ArgumentSnapshot {
         }
     }
 
-    private static String scalarText(Object value) {
+    static String scalarText(Object value) {
         if (value instanceof BigDecimal decimal) {
             return decimal.stripTrailingZeros().toString();
         }
@@ -207,19 +207,36 @@ public final class ArgumentSnapshot {
     }
 
     private String describeObject(Object value, String path, boolean compared) {
-        Class<?> type = ClassUtils.getUserClass(value);
-        DataClass data = value instanceof SpringProxy || !isValueClass(type) ? null
-                : DATA_CLASSES.get(type).orElse(null);
+        DataClass data = dataClassOf(value, json);
         if (data == null) {
             return describeSubstitute(value, compared);
         }
         hasTransientValues |= data.hasTransientValue(value);
         data.members.forEach(member -> addField(value, member, path + member.name().getValue() + "/", compared));
-        return type.getSimpleName();
+        return ClassUtils.getUserClass(value).getSimpleName();
+    }
+
+    /** Returns null unless the value is described by its fields. */
+    static DataClass dataClassOf(Object value, FieldJson json) {
+        Class<?> type = ClassUtils.getUserClass(value);
+        return value instanceof SpringProxy || !isValueClass(type, json) ? null : DATA_CLASSES.get(type).orElse(null);
+    }
+
+    static List<DataClass.Member> membersOf(Class<?> type) {
+        return DATA_CLASSES.get(ClassUtils.getUserClass(type)).map(data -> data.members).orElse(List.of());
+    }
+
+    static boolean isAssociation(Field field) {
+        return field.isSynthetic() || hasAnnotation(field, ASSOCIATIONS);
+    }
+
+    /** Returns false for an association that leads away from an entity and its children. */
+    static boolean leadsToOwnData(Field field) {
+        return !isAssociation(field) || hasAnnotation(field, CHILDREN);
     }
 
     /** A library's class without {@code equals} is a service, such as a client, whose fields change by themselves. */
-    private boolean isValueClass(Class<?> type) {
+    private static boolean isValueClass(Class<?> type, FieldJson json) {
         return ArgumentSubstitutes.substitute(type, FieldJson.JSON) == null && (json.isApplication(type)
                 || ReflectionUtils.findMethod(type, "equals", Object.class).getDeclaringClass() != Object.class);
     }
@@ -228,7 +245,7 @@ public final class ArgumentSnapshot {
         Field field = member.field();
         Object value = ReflectionUtils.getField(field, owner);
         // Whether an association is loaded differs between attempts.
-        if (field.isSynthetic() || hasAnnotation(field, ASSOCIATIONS)) {
+        if (isAssociation(field)) {
             if (hasAnnotation(field, CHILDREN)) {
                 describe(value, path, false);
             }
@@ -259,8 +276,12 @@ public final class ArgumentSnapshot {
     }
 
     private static boolean hasAnnotation(Field field, Set<String> names) {
-        return Arrays.stream(field.getAnnotations())
-                .anyMatch(annotation -> names.contains(annotation.annotationType().getSimpleName()));
+        for (Annotation annotation : field.getAnnotations()) {
+            if (names.contains(annotation.annotationType().getSimpleName())) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private static String quote(String text) {

@@ -21,7 +21,7 @@ import java.util.TreeMap;
 
 /**
  * The fields of a protobuf message that are set, named as in the C++ adapter (nebis/detail/protobuf_json.hpp).
- * Equal messages have equal forms, which their bytes do not. Stored hashes depend on it, so it must not change.
+ * The hashes and keys of release 0.8.0 depend on it, so it must not change.
  */
 final class ProtobufFields {
     /** Each level of Any copies its content, so deeper ones are compared by their bytes. */
@@ -30,7 +30,7 @@ final class ProtobufFields {
     /** An Any is unpacked if this file or one of its imports has the type. */
     private final FileDescriptor file;
 
-    private ProtobufFields(FileDescriptor file) {
+    ProtobufFields(FileDescriptor file) {
         this.file = file;
     }
 
@@ -39,17 +39,25 @@ final class ProtobufFields {
         return new ProtobufFields(message.getDescriptorForType().getFile()).fieldsOf(message, 0);
     }
 
+    static String nameOf(FieldDescriptor field) {
+        return field.isExtension() ? "[" + field.getFullName() + "]" : field.getName();
+    }
+
+    /** Returns null unless the message is an Any that can be unpacked. */
+    Message contentOf(Message message, int anyDepth) {
+        boolean isAny = "google.protobuf.Any".equals(message.getDescriptorForType().getFullName());
+        return isAny && anyDepth < MAX_ANY_DEPTH ? unpack(message) : null;
+    }
+
     private Map<String, Object> fieldsOf(Message message, int anyDepth) {
         Map<String, Object> fields = new TreeMap<>();
-        boolean isAny = "google.protobuf.Any".equals(message.getDescriptorForType().getFullName());
-        Message content = isAny && anyDepth < MAX_ANY_DEPTH ? unpack(message) : null;
+        Message content = contentOf(message, anyDepth);
         if (content != null) {
             fields.put("@type", content.getDescriptorForType().getFullName());
             fields.put("value", fieldsOf(content, anyDepth + 1));
             return fields;
         }
-        message.getAllFields().forEach((field, value) -> fields.put(
-                field.isExtension() ? "[" + field.getFullName() + "]" : field.getName(),
+        message.getAllFields().forEach((field, value) -> fields.put(nameOf(field),
                 field.isMapField() ? entriesOf((List<?>) value, anyDepth) : field.isRepeated()
                         ? ((List<?>) value).stream().map(element -> valueOf(field, element, anyDepth)).toList()
                         : valueOf(field, value, anyDepth)));

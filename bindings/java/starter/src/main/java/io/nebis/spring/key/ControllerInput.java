@@ -3,6 +3,7 @@ package io.nebis.spring.key;
 
 import io.nebis.spring.caller.UserIds;
 import io.nebis.spring.json.ArgumentJson;
+import io.nebis.spring.json.Supertypes;
 import java.io.IOException;
 import java.lang.reflect.AnnotatedElement;
 import java.util.ArrayList;
@@ -25,13 +26,18 @@ public final class ControllerInput {
             Set.of("jakarta.servlet.http.HttpSession", "org.springframework.web.server.WebSession");
     private static final Pattern USER = Pattern.compile("(?i)login|current|auth|principal|tenant");
 
+    /** The name of a class that holds the login, which is in the hash by its id. */
+    private static final Pattern LOGIN = Pattern.compile("\\w*(User|Principal|Login)(Details|Info)?");
+    private static final Set<String> MODELS =
+            Set.of("org.springframework.ui.Model", "org.springframework.ui.ModelMap");
+
     private final List<Function<Object[], Object>> others = new ArrayList<>();
     private boolean loadsArguments;
     private boolean readsSession;
 
     /** Inspects a method of a controller class. */
     public ControllerInput(Parameters parameters, Class<?> controller) {
-        readsSession = parameters.has(SESSIONS) || has(controller, ANNOTATIONS + "SessionAttributes");
+        readsSession = parameters.has(SESSIONS) || parameters.has(MODELS) && keepsModelInSession(controller);
         for (int i = 0; i < parameters.names().length; i++) {
             if (parameters.hashed()[i]) {
                 inspect(i, parameters.type(i), parameters.annotationNames(i), controller);
@@ -58,7 +64,11 @@ public final class ControllerInput {
     private void inspect(int index, Class<?> type, List<String> annotations, Class<?> controller) {
         boolean simple = BeanUtils.isSimpleProperty(type);
         boolean fromRequest = !Collections.disjoint(annotations, FROM_REQUEST);
-        readsSession |= !simple && annotations.contains("SessionAttribute");
+        boolean isModelAttribute = annotations.contains("ModelAttribute")
+                || !simple && !Supertypes.isJdk(type) && Set.of("Valid", "Validated").containsAll(annotations);
+        readsSession |= isModelAttribute && keepsModelInSession(controller);
+        readsSession |= !simple && annotations.contains("SessionAttribute")
+                && !LOGIN.matcher(type.getSimpleName()).matches();
         if (annotations.contains("RequestHeader") || annotations.contains("CookieValue")
                 || simple && !fromRequest && !annotations.isEmpty()) {
             others.add(arguments -> arguments[index]);
@@ -68,6 +78,10 @@ public final class ControllerInput {
         } else if (!simple && !annotations.contains("RequestBody")) {
             loadsArguments |= has(type, "jakarta.persistence.Entity") || fillsModel(controller);
         }
+    }
+
+    private static boolean keepsModelInSession(Class<?> controller) {
+        return has(controller, ANNOTATIONS + "SessionAttributes");
     }
 
     private static boolean fillsModel(Class<?> controller) {

@@ -25,6 +25,11 @@ public final class NoiseNames {
         return levels.length == 3 && names.contains(levels[2]) && !levels[2].contains("~");
     }
 
+    /** Returns the names as pointers into an object. */
+    List<String> pointers() {
+        return names.stream().filter(name -> !"*".equals(name)).map(name -> "/" + name).toList();
+    }
+
     /** Changes the value, and returns it. */
     public JsonNode removeFrom(JsonNode value) {
         return value instanceof ObjectNode object ? object.remove(names) : value;

@@ -14,7 +14,6 @@ import io.nebis.spring.RejectedException;
 import io.nebis.spring.RepeatSubmitException;
 import io.nebis.spring.method.MethodKind;
 import jakarta.servlet.http.HttpServletRequest;
-import jakarta.servlet.http.HttpSession;
 import jakarta.validation.constraints.NotNull;
 import java.io.IOException;
 import java.math.BigDecimal;
@@ -141,7 +140,7 @@ class ControllerTest {
         @PostMapping("/bare")
         @Idempotent
         public void bare(@RequestBody OrderCreateRequest request, BindingResult errors, HttpServletRequest servlet,
-                         HttpSession session, @RequestHeader Map<String, String> headers) {
+                         @RequestHeader Map<String, String> headers) {
             order(request.item());
         }
 

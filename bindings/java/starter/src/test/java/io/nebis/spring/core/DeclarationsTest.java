@@ -19,21 +19,19 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.aop.framework.Advised;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.util.ClassUtils;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.SessionAttribute;
+import org.springframework.web.bind.annotation.SessionAttributes;
 
 /** What start-up makes of a method's effects. */
-@ExtendWith(OutputCaptureExtension.class)
 class DeclarationsTest {
     private static final String DATABASE = "nebis.idempotent.effects=database";
 
@@ -51,14 +49,34 @@ class DeclarationsTest {
         public void charge(long id) { }
     }
 
-    static class Checkout {
+    static class WithSession {
         @PostMapping
         @Idempotent(bizType = "session", window = "5s")
-        public void withSession(String address, HttpSession session) { }
+        public void order(String address, HttpSession session) { }
+    }
 
+    static class WithAttribute {
         @PostMapping
-        @Idempotent(bizType = "attribute", window = "5s")
-        public void withAttribute(String address, @SessionAttribute List<String> cart) { }
+        @Idempotent(bizType = "attribute", settings = "key-rule=all-parameters", recordExpireHours = 24)
+        public void order(String address, @SessionAttribute List<String> cart) { }
+    }
+
+    record Cart(List<String> items) { }
+
+    record ShopUser(long id) { }
+
+    @SessionAttributes("cart")
+    static class WithSessionModel {
+        @PostMapping
+        @Idempotent(bizType = "model")
+        public void order(Cart cart) { }
+    }
+
+    @SessionAttributes("cart")
+    static class Checkout {
+        @PostMapping
+        @Idempotent(bizType = "login", window = "5s")
+        public void withLogin(String address, @SessionAttribute ShopUser user) { }
 
         @PostMapping
         @Idempotent(bizType = "id", window = "5s")
@@ -133,11 +151,18 @@ class DeclarationsTest {
         assertThat(effectsOf("save", "database", "compare=key")).isEqualTo(DeclaredEffects.DATABASE);
     }
 
+    @ParameterizedTest
+    @ValueSource(classes = {WithSession.class, WithAttribute.class, WithSessionModel.class})
+    void aKeyFromTheContentThatMissesTheSessionIsRefused(Class<?> controller) {
+        assertRefused("also reads the session", controller);
+        Contexts.inMemory(controller).properties("nebis.idempotent.enabled=false").run().close();
+    }
+
     @Test
-    void aKeyFromTheContentThatMissesTheSessionIsReported(CapturedOutput log) {
-        Contexts.inMemory(Checkout.class).run().close();
-        assertThat(log.getOut()).contains("'session' reads the session", "'attribute' reads the session")
-                .doesNotContain("'id' reads", "'keyed' reads");
+    void aNamedKeyAnIdOrALoginMayComeWithTheSession() {
+        try (var context = Contexts.inMemory(Checkout.class).run()) {
+            assertThat(context.isRunning()).isTrue();
+        }
     }
 
     @Test

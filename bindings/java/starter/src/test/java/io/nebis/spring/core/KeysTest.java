@@ -51,7 +51,7 @@ class KeysTest {
         @JsonProperty(access = JsonProperty.Access.WRITE_ONLY)
         private final String password;
         @JsonIgnore
-        private final long receivedAt = System.nanoTime();
+        private final transient long receivedAt = System.nanoTime();
         private Login next;
 
         Login(String password) {

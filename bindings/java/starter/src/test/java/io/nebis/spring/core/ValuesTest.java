@@ -217,7 +217,8 @@ class ValuesTest {
                 assertProblem("done-not-stored", () -> call.apply(1));
             }
             assertThat(shop.runs()).isEqualTo(3);
-            shop.lossy(1);
+            assertThat(shop.lossy(1)).hasSize(1);
+            assertProblem("done-not-stored", () -> shop.lossy(1));
             assertThat(log).contains("unreadable() cannot be read back", "unwritable() cannot be written",
                     "lossy() changes when it is read back");
         }

@@ -19,11 +19,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.jdbc.core.JdbcTemplate;
 
-/** Equal messages are the same request, also for records that have the hash of their bytes. */
+/** Equal messages are the same request, also for records that have the hash of their bytes or named fields. */
 @Tag("rpc")
 class ProtobufTest {
     private static final Map<String, String> OLD_REPLIES = Map.of("Content", "f565d49e-6b0a-4d7b-aea5-b2a47410aef6",
             "Order", "265fad28-8010-418f-89f0-36a06a97e3d7", "Whole", "02c14bb8-ad8f-4caf-97ac-f46de2348724");
+    private static final Map<String, String> REPLIES_BY_FIELDS = Map.of(
+            "Content", "830abf21-4216-43b5-bccc-1f8a32c7896e", "Order", "7da97b34-1744-4d5d-9fbd-7adb895e700a",
+            "Whole", "4b94f9e4-7378-468a-9084-0077911e65c3");
     private static GrpcServer server;
 
     private String order = UUID.randomUUID().toString();
@@ -67,17 +70,31 @@ class ProtobufTest {
 
     @ParameterizedTest
     @MethodSource("methods")
+    void theTimeOfTheClientsRequestDoesNotCount(MethodDescriptor<Note, Note> method) {
+        String first = send(method, note("", 5).toBuilder().setClientRequestTime(1).build());
+        assertThat(first).hasSize(36);
+        assertThat(send(method, note("", 5).toBuilder().setClientRequestTime(2).build())).isEqualTo(first);
+    }
+
+    @ParameterizedTest
+    @MethodSource("methods")
     void aRetryFindsTheOldRecordAndANewRequestTakesItsKeys(MethodDescriptor<Note, Note> method) {
         order = "old";
         String oldReply = OLD_REPLIES.get(method.getBareMethodName());
-        assertThat(send(method, note("1", 5, "a", "b"))).isEqualTo(oldReply);
+        Note byBytes = note("1", 5, "a", "b");
+        assertThat(send(method, byBytes)).isEqualTo(oldReply);
+        order = "fields";
+        String replyByFields = REPLIES_BY_FIELDS.get(method.getBareMethodName());
+        Note byFields = note("", 5, "a", "b");
+        assertThat(send(method, byFields)).isEqualTo(replyByFields);
 
         JdbcTemplate jdbc = server.app.getBean(JdbcTemplate.class);
         String operation = "grpc" + method.getBareMethodName() + "@protobuf";
         String keys = "SELECT hex(trace_id) FROM idempotent_record WHERE biz_type = ?";
         List<String> oldKeys = jdbc.queryForList(keys + " AND instance = 'old'", String.class, operation);
         jdbc.update("UPDATE idempotent_record SET trace_id = concat(trace_id, '-moved') WHERE biz_type = ?", operation);
-        assertThat(send(method, note("1", 5, "a", "b"))).hasSize(36).isNotEqualTo(oldReply);
+        assertThat(send(method, byBytes)).hasSize(36).isNotEqualTo(oldReply);
+        assertThat(send(method, byFields)).hasSize(36).isNotEqualTo(replyByFields);
         assertThat(jdbc.queryForList(keys, String.class, operation))
                 .as("the keys at which an older instance would run the retry").containsAll(oldKeys);
     }
