@@ -3,6 +3,7 @@ package io.nebis.spring.method;
 
 import io.nebis.jni.NativeValueCheck;
 import io.nebis.jni.Response;
+import io.nebis.spring.json.ValueShape;
 import io.nebis.spring.web.HttpValues;
 import java.io.IOException;
 
@@ -25,7 +26,9 @@ public final class SettledValueCheck extends NativeValueCheck {
         if (codec.isVoid()) {
             return null;
         }
-        String remedy = "; give the JSON of the method's return value, of the type " + codec.bodyTypeName();
+        String remedy = "; give the JSON of the method's return value, of the type "
+                + codec.bodyType().getTypeName() + ", with all its fields: " + ValueShape.of(codec.bodyType())
+                + ". If you do not know them, give no body; a retry then learns only that the request is done";
         try {
             codec.decode(response);
             String lost = codec.lostPart(response.body());

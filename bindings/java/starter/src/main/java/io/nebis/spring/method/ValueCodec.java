@@ -42,7 +42,7 @@ public final class ValueCodec {
     private final Class<?> valueClass;
     private final boolean declaresEntity;
     private final Class<?> bodyClass;
-    private final String bodyTypeName;
+    private final Type bodyType;
     private final ValueJson.Codec json;
     private final ClassLoader loader;
     private final FieldJson.Codec fields;
@@ -60,7 +60,7 @@ public final class ValueCodec {
         declaresEntity = HttpValues.isEntity(valueClass);
         Type body = declaresEntity ? content(value) : value;
         bodyClass = raw(body);
-        bodyTypeName = body.getTypeName();
+        bodyType = body;
         json = valueJson.codec(isVoid() ? Object.class : body, targetClass);
         loader = targetClass.getClassLoader();
         exceptions = new ExceptionCodec(valueJson, loader);
@@ -165,8 +165,8 @@ public final class ValueCodec {
                 : body == null ? ReturnTypes.empty(valueClass) : body;
     }
 
-    String bodyTypeName() {
-        return bodyTypeName;
+    Type bodyType() {
+        return bodyType;
     }
 
     /** Returns the JSON pointer of a part that reading this JSON as the method's value loses or changes, or null. */

@@ -74,7 +74,8 @@ class DashboardTest {
             Entry held = context.getBean(IdempotentOperator.class).held(null).entries().get(0);
 
             assertThat(settle(log, held, "'outcome': 'happened', 'body': 'paid'")).contains("the body is not JSON");
-            assertThat(settle(log, held, "'outcome': 'happened', 'body': [1]")).contains("could not read the body");
+            assertThat(settle(log, held, "'outcome': 'happened', 'body': [1]"))
+                    .contains("could not read the body", "number: String", "give no body");
             assertThat(settle(log, held, "'outcome': 'happened', 'body': {'numbr': 'T-1'}")).contains("not get /numbr");
             assertThat(settle(log, held, "'outcome': 'happened', 'body': {'cents': 1.5}")).contains("not get /cents");
             assertThat(settle(log, held, "'outcome': 'happened', 'status': 402")).contains("as refused");
