@@ -14,10 +14,14 @@ public class V2__Nebis_tables extends BaseJavaMigration {
     @Override
     public void migrate(Context context) throws SQLException {
         String product = context.getConnection().getMetaData().getDatabaseProductName();
+        if (product.equals("H2")) {
+            return; // in tests, Nebis creates its tables itself
+        }
         String folder = "META-INF/nebis/sql/" + (product.equals("PostgreSQL") ? "postgres/" : "mysql/");
         for (String script : List.of("schema.sql", "admin.sql")) {
             ScriptUtils.executeSqlScript(context.getConnection(), new ClassPathResource(folder + script));
         }
+        ScriptUtils.executeSqlScript(context.getConnection(), new ClassPathResource("db/nebis-grants.sql"));
     }
 }
 // [/flyway]

@@ -20,5 +20,6 @@ databaseChangeLog:
   - changeSet:
       id: nebis-grants
       author: nebis
+      dbms: postgresql, mysql, mariadb
       changes:
-        - sqlFile: {path: db/migration/V3__Nebis_grants.sql}
+        - sqlFile: {path: db/nebis-grants.sql}

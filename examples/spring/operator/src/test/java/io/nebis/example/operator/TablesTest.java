@@ -8,6 +8,7 @@ import java.io.UncheckedIOException;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -15,6 +16,17 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /** A migration tool creates the tables as their owner. The application's user may only read and write them. */
 class TablesTest {
+    @ParameterizedTest
+    @ValueSource(strings = {"flyway", "liquibase"})
+    void theMigrationLeavesH2ToNebis(String tool) {
+        try (ConfigurableApplicationContext app = Shop.builder("spring." + tool + ".enabled=true").run()) {
+            Payouts payouts = app.getBean(Payouts.class);
+            assertThatThrownBy(() -> payouts.payOut("p1", 200)).isInstanceOf(UncheckedIOException.class);
+            app.getBean(Reconciliation.class).settleBookedPayouts();
+            assertThat(payouts.payOut("p1", 200)).isEqualTo(new Bank.Transfer("T-p1", 200));
+        }
+    }
+
     @ParameterizedTest
     @CsvSource({"flyway, postgresql, native", "flyway, mysql, application", "liquibase, postgresql, application",
         "liquibase, mysql, native"})
