@@ -12,14 +12,17 @@ import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.modulith.events.IncompleteEventPublications;
 import org.springframework.test.annotation.DirtiesContext;
+import org.springframework.transaction.event.TransactionalEventListener;
+import org.springframework.transaction.support.TransactionTemplate;
 
 @AutoConfigureCrashTest(calls = {Messenger.class, Bank.class})
-@Import(NoticeCases.Fakes.class)
+@Import({NoticeCases.Fakes.class, NoticeCases.PlainListener.class})
 @DirtiesContext
 abstract class NoticeCases {
     private static final AtomicInteger MESSAGES = new AtomicInteger();
@@ -30,6 +33,9 @@ abstract class NoticeCases {
     @Autowired Orders orders;
     @Autowired Redelivery redelivery;
     @Autowired IncompleteEventPublications publications;
+    @Autowired ApplicationEventPublisher events;
+    @Autowired TransactionTemplate transactions;
+    @Autowired PlainListener plainListener;
 
     static class Fakes {
         @Bean
@@ -40,6 +46,24 @@ abstract class NoticeCases {
         @Bean
         Bank bank() {
             return orderId -> CHARGES.incrementAndGet();
+        }
+    }
+
+    record Placed(String orderId) { }
+
+    /** Sends its first message, but does not learn that. */
+    static class PlainListener {
+        private final AtomicInteger sent = new AtomicInteger();
+
+        @TransactionalEventListener
+        public void send(Placed placed) {
+            if (sent.incrementAndGet() == 1) {
+                throw new IllegalStateException("the mail server did not reply");
+            }
+        }
+
+        public int sent() {
+            return sent.get();
         }
     }
 
@@ -82,6 +106,15 @@ abstract class NoticeCases {
         redelivery.deliverAgain();
         awaitDeliveries();
         assertThat(count("notice_inbox")).isEqualTo(notices);
+    }
+
+    @Test
+    void modulithAlsoRepeatsAPlainTransactionalListener() {
+        transactions.executeWithoutResult(status -> events.publishEvent(new Placed("order")));
+        assertThat(plainListener.sent()).isEqualTo(1);
+        publications.resubmitIncompletePublications(one -> one.getEvent() instanceof Placed);
+        awaitDeliveries();
+        assertThat(plainListener.sent()).isEqualTo(2);
     }
 
     @Test
