@@ -28,7 +28,9 @@ bool may_have_expired(const std::vector<HandledRange>& handled, std::int64_t off
     });
 }
 
-bool parked_copy_may_have_run(std::string_view reason) { return reason == "outcome-unknown" || reason == "expired"; }
+bool parked_copy_may_have_run(std::string_view reason) {
+    return reason == "outcome-unknown" || reason == "expired" || reason == "maybe-duplicate";
+}
 
 bool record_decides(const std::optional<Record>& record, std::chrono::milliseconds retention) {
     return record && (!is_terminal(record->status) || record->expire_time > record->now + expiry_margin(retention));

@@ -87,6 +87,20 @@ TEST_F(CApiConsumer, a_copy_whose_record_is_gone_does_not_run) {
     EXPECT_EQ(reason_of(deliver("without a record")), "expired");
 }
 
+TEST_F(CApiConsumer, equal_content_without_an_id_is_parked_also_if_it_is_redelivered) {
+    open(NEBIS_OWN_ERROR_HANDLING);
+    message_.flags = NEBIS_ID_IS_KEY;
+    EXPECT_EQ(action_of(deliver("a")), NEBIS_ACKNOWLEDGE);
+    EXPECT_EQ(reason_of(deliver("a")), "maybe-duplicate");
+    message_.flags = NEBIS_ID_IS_KEY | NEBIS_REDELIVERED;
+    const Delivery parked = deliver("a");
+    ASSERT_EQ(reason_of(parked), "maybe-duplicate");
+    message_.headers = nebis_get_decision(parked.get())->headers;
+    message_.header_count = nebis_get_decision(parked.get())->header_count;
+    EXPECT_EQ(reason_of(deliver("without a record")), "expired");
+    EXPECT_EQ(runs_, 1);
+}
+
 TEST_F(CApiConsumer, misuse_is_refused_and_a_delivery_outlives_its_engine) {
     open(0);
     nebis_dead_letters functions{sizeof functions, nullptr, [](void*) { return 1; },

@@ -118,8 +118,9 @@ private:
         if (decision.action == Action::acknowledge) return true;
         entry.message.last_result = decision.reason;
         if (!decision.detail.empty()) entry.message.detail = decision.detail;
-        // The record is final now, but not because an operator has settled this message.
-        if (decision.reason == "rejected" || decision.reason == "mismatch") entry.trace_id.clear();
+        // The record is final now, but it may be about another message, or no operator has settled it.
+        if (decision.reason == "rejected" || decision.reason == "mismatch" || decision.reason == "maybe-duplicate")
+            entry.trace_id.clear();
         return false;
     }
 

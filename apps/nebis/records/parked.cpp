@@ -144,6 +144,7 @@ ExitCode print_parked_results(const ParkedResults& results, const ParkedFlags& f
         {"outcome-unknown", "find out what happened, and run `nebis records settle RECORD`"},
         {"stopped", "`nebis records show RECORD` says why, and what you can do"},
         {"expired", "discard the message if it has run before, or else resend it with --force"},
+        {"maybe-duplicate", "discard the message if it is a duplicate, or else publish it again with an id"},
         {"not-found", "the message is no longer in the broker, or another reader holds it"},
         {"broker-error", "see the consumer's log"},
     });
@@ -209,8 +210,9 @@ void add_parked(CLI::App& app, ExitCode& code) {
         add_admin_command(*parked, "resend", "Have a running consumer try them again", flags, run_parked_resend, code);
     CLI::App* const discard =
         add_admin_command(*parked, "discard", "Have a running consumer delete them", flags, run_parked_discard, code);
-    const std::vector<std::string> reasons{"outcome-unknown", "stopped",  "poison",      "delivery-limit", "expired",
-                                           "rejected",        "mismatch", "key-missing", "invalid",        "damaged"};
+    const std::vector<std::string> reasons{"outcome-unknown", "stopped",  "poison",         "delivery-limit",
+                                           "expired",         "rejected", "mismatch",       "key-missing",
+                                           "invalid",         "damaged",  "maybe-duplicate"};
     // An unset variable in a script must not widen the selection.
     const auto not_empty = [](const std::string& value) {
         return std::string(value.empty() ? "must not be empty" : "");

@@ -40,10 +40,9 @@ bool nebis_delivery::parks_unknown() const {
     return has(NEBIS_PARK_UNKNOWN) && messaging::index_of(consumer_->state).has_requests().has_value();
 }
 
-bool nebis_delivery::is_repeat_without_id() const {
-    if ((message_flags_ & NEBIS_ID_IS_KEY) == 0 || !request_.forms->message_key.empty()) return false;
-    return resend_ ? resend_->attempt.message->header(messaging::reason_header) == "key-missing"
-                   : !message_.redelivered;
+/// The mark of a redelivery proves nothing, because a message that was only prefetched has it too.
+bool nebis_delivery::has_no_id() const {
+    return (message_flags_ & NEBIS_ID_IS_KEY) != 0 && request_.forms->message_key.empty();
 }
 
 const std::string& nebis_delivery::trace_id() {
@@ -117,9 +116,9 @@ void nebis_delivery::report(nebis_handling handling, std::string_view problem, s
     switch (handling) {
         case NEBIS_HANDLED: consumer_->failures->succeeded(); break;
         case NEBIS_HANDLED_BEFORE:
-            if (!is_repeat_without_id()) break;
+            if (!has_no_id()) break;
             return park_if(
-                true, "key-missing",
+                true, "maybe-duplicate",
                 "the message has no id, and the same content as an earlier one; give messages an id, or name a key");
         case NEBIS_HANDLER_FAILED:
         case NEBIS_HANDLER_REFUSED: return after_failure(handling == NEBIS_HANDLER_REFUSED, detail);
@@ -150,6 +149,8 @@ void nebis_delivery::after_failure(bool refused, std::string_view detail) {
 
 void nebis_delivery::after_problem(std::string_view problem, std::string_view detail) {
     if (problem == "unfinished") return after_failure(false, detail);
+    // The Spring starter stores this for a listener that has committed a write, and has then given its message back.
+    if (problem == "nacked") return park_if(true, "rejected", detail);
     const std::string_view reason = messaging::reason_for_problem(problem);
     if (reason.empty()) return decide(NEBIS_PASS_ON, problem == "in-progress" ? "in-progress" : "unavailable");
     if (reason == "outcome-unknown") return after_unknown(detail);

@@ -23,7 +23,7 @@ private:
     /// True if a message whose attempt had no end runs again without an operator.
     bool reruns_unknown() const;
     bool parks_unknown() const;
-    bool is_repeat_without_id() const;
+    bool has_no_id() const;
     const std::string& trace_id();
     /// Returns nothing also if the store fails.
     std::optional<nebis::Record> read_record() const;

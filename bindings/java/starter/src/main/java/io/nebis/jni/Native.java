@@ -85,6 +85,8 @@ final class Native {
 
     static native boolean isRepeat(long operation, byte[] request);
 
+    static native boolean isUnknown(long operation, byte[] request);
+
     static native long noteRequest(long operation, byte[] request);
 
     static native void clearRecords(long operation);

@@ -79,6 +79,12 @@ public final class NativeOperation {
         return Blocking.claim(() -> engine.use(unused -> Native.isRepeat(handle, packed)));
     }
 
+    /** Returns whether the record of the request's key is UNKNOWN. It claims nothing. */
+    public boolean isUnknown(Request request) {
+        byte[] packed = request.pack();
+        return Blocking.claim(() -> engine.use(unused -> Native.isUnknown(handle, packed)));
+    }
+
     /** Returns a call that replays a prepared result if {@code accepts} its transaction's id, and otherwise null. */
     public NativeCall replayPrepared(Request request, Predicate<String> accepts) {
         byte[] packed = request.pack();

@@ -3,6 +3,7 @@ package io.nebis.spring.checks;
 
 import io.nebis.spring.json.Supertypes;
 import io.nebis.spring.key.Parameters;
+import io.nebis.spring.listener.ListenerMethod;
 import io.nebis.spring.method.IdempotentMethod;
 import io.nebis.spring.method.MethodKind;
 import java.lang.reflect.Method;
@@ -20,6 +21,9 @@ public final class EntryPointChecks {
     public static final String ROCKETMQ_KEYS = "rocketmq-keys";
 
     private static final String ROCKETMQ = "org.apache.rocketmq.spring.annotation.RocketMQMessageListener";
+    private static final String JMS = "org.springframework.jms.annotation.JmsListener";
+    private static final String NAME_KEY =
+            "; set keyExpression or keyFromHeader to an id that the producer gives to each event";
     private static final String STREAM = "org.springframework.cloud.stream.function.StreamBridge";
     private static final Set<String> FUNCTIONS = Set.of("java.util.function.Consumer", "java.util.function.Function");
     private static final Set<String> TCC_CONTEXTS =
@@ -40,7 +44,10 @@ public final class EntryPointChecks {
                     + "a @RocketMQMessageListener; choose another key");
         }
         String problem = rocketMq.isPresent() ? problemOfRocketMq(rocketMq, hasNamedKey || namesRocketMqKeys)
-                : isStreamConsumer(method) ? problemOfStream(method, hasNamedKey) : problemOfRpc(method);
+                : isStreamConsumer(method) ? problemOfStream(method, hasNamedKey)
+                : lacksMessageIds(method) && !hasNamedKey ? "Nebis cannot see the ids of this listener's messages, so "
+                        + "it must name its key, or a second message with equal content is dropped" + NAME_KEY
+                : problemOfRpc(method);
         if (problem != null) {
             throw new IllegalArgumentException(problem);
         }
@@ -57,6 +64,13 @@ public final class EntryPointChecks {
                 + "keyFromHeader to the event's id";
     }
 
+    /** Only the containers of the annotations for Kafka, RabbitMQ and RocketMQ show Nebis the ids of messages. */
+    private static boolean lacksMessageIds(IdempotentMethod method) {
+        return method.kind() == MethodKind.LISTENER && !method.isStep() && (method.hasAnnotation(JMS)
+                || MethodKind.forKeys(method.method()) == MethodKind.SERVICE)
+                && !ListenerMethod.declaresContentKey(method.operation());
+    }
+
     /** Returns whether Spring Cloud Stream may call the method for a message. */
     public static boolean isStreamConsumer(IdempotentMethod method) {
         return List.of("accept", "apply").contains(method.method().getName()) && !method.isStep()
@@ -65,15 +79,14 @@ public final class EntryPointChecks {
     }
 
     private static String problemOfStream(IdempotentMethod method, boolean hasNamedKey) {
-        String remedy = "; set keyExpression or keyFromHeader to an id that the producer gives to each event";
         if (!hasNamedKey) {
             return "a consumer of Spring Cloud Stream must name its key, or a second message with equal content is "
-                    + "dropped" + remedy;
+                    + "dropped" + NAME_KEY;
         }
         boolean usesGeneratedId = method.operation().list("key-from-header").stream().anyMatch("id"::equalsIgnoreCase)
                 || ID_HEADER.matcher(method.annotation().keyExpression().replace(" ", "")).find();
         return usesGeneratedId ? "Spring generates the header 'id' for each delivery, so a redelivery would run again"
-                + remedy : null;
+                + NAME_KEY : null;
     }
 
     private static String problemOfRpc(IdempotentMethod method) {

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
+import io.nebis.spring.checks.EntryPointChecks;
 import io.nebis.spring.dubbo.DubboMethod;
 import io.nebis.spring.grpc.GrpcMethod;
+import io.nebis.spring.listener.ManualListener;
 import io.nebis.spring.method.IdempotentMethod;
 import io.nebis.spring.method.MethodKind;
 import io.nebis.spring.method.ReturnTypes;
@@ -25,6 +27,11 @@ final class EntryPoints {
                 throw new IllegalArgumentException("a step must return its value; remove its StreamObserver");
             }
             return unary;
+        }
+        EntryPoint manual = method.isStep() || ReturnTypes.returnsMono(method.method()) ? null : ManualListener.of(
+                method.method(), method.kind() == MethodKind.LISTENER || EntryPointChecks.isStreamConsumer(method));
+        if (manual != null) {
+            return manual;
         }
         boolean isDubboService = method.hasAnnotation("org.apache.dubbo.config.annotation.DubboService")
                 || method.hasAnnotation("org.apache.dubbo.config.annotation.Service");

@@ -33,6 +33,7 @@ final class Invocation implements IdempotentInvocation {
     private RuntimeException buildFailure;
     private volatile ReplayRules.Arrival arrival;
     private StepCall stepCall;
+    private MessageWait messageWait;
     private volatile UnfinishedRequest unfinished;
     private volatile IdempotentException refusal;
 
@@ -108,7 +109,10 @@ final class Invocation implements IdempotentInvocation {
             return NativeRules.redeliveryFor(answer.getProblem()) == NativeRules.Redelivery.WAIT
                     && remote.call().pause();
         }
-        return !nested && MessageWait.pausesAfter(answer);
+        if (!nested && messageWait == null) {
+            messageWait = owner.listeners().waitFor(this);
+        }
+        return !nested && messageWait.pausesAfter(answer);
     }
 
     ProxyMethodInvocation target() {
@@ -173,7 +177,7 @@ final class Invocation implements IdempotentInvocation {
         }
         if (built == null) {
             built = owner.requests().build(this);
-            built.request().message(owner.currentMessage());
+            built.request().message(owner.listeners().currentMessage());
             owner.abandoned().ifPresent(requests -> requests.save(built.request(), arguments()));
         }
         return built;

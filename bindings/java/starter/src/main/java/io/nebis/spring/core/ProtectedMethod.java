@@ -2,7 +2,6 @@
 package io.nebis.spring.core;
 
 import io.nebis.jni.AsyncCall;
-import io.nebis.jni.BrokerMessage;
 import io.nebis.jni.NativeCall;
 import io.nebis.jni.NativeEngine;
 import io.nebis.jni.NativeException;
@@ -22,9 +21,6 @@ import io.nebis.spring.checks.SuspendChecks;
 import io.nebis.spring.core.MissingDeclarations.Missing;
 import io.nebis.spring.effects.ConnectionProbe;
 import io.nebis.spring.effects.DeclaredEffects;
-import io.nebis.spring.listener.Delivery;
-import io.nebis.spring.listener.ListenerMethod;
-import io.nebis.spring.listener.Subscriptions;
 import io.nebis.spring.method.ExceptionCodec;
 import io.nebis.spring.method.IdempotentMethod;
 import io.nebis.spring.method.MethodKind;
@@ -78,8 +74,7 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
     private final Answers answers;
     private final SecondCalls secondCalls;
     private final WriteWarnings warnings = new WriteWarnings(this);
-    /** Null unless the method is a listener. */
-    private final ListenerMethod listener;
+    private final ListenerLink listeners;
     /** Null unless the method is a step. */
     private final Step step;
     /** Null without {@code onAbandoned}. */
@@ -159,11 +154,7 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
         if (resolver != null) {
             resolver.serve(this);
         }
-        listener = kind != MethodKind.LISTENER ? null : new ListenerMethod(method, targetClass, operation,
-                requests.usesMessageIds(), requests.hasOwnKey(), annotation.shared(), policy.hasWindow());
-        if (listener != null) {
-            shared.beans().getBeanProvider(Subscriptions.class).ifAvailable(all -> all.add(listener));
-        }
+        listeners = new ListenerLink(this, shared);
         abandoned = annotation.onAbandoned().isEmpty() ? null : new AbandonedRequests(this, shared);
         abandoned().ifPresent(operation::onAbandoned);
     }
@@ -182,22 +173,14 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
             invocation.exchange().called();
         }
         if (!ReturnTypes.returnsMono(method)) {
-            Delivery delivery = delivery();
-            return delivery == null ? run(invocation, null)
-                    : delivery.handle(listener, new ListenerCall(this, invocation));
+            return listeners.run(invocation);
         }
         Arrays.stream(strategies).forEach(strategy -> strategy.beforeCall(this));
         return MonoCall.of(this, invocation);
     }
 
-    /** Returns the message for which a container calls the method on this thread, or null. */
-    BrokerMessage currentMessage() {
-        Delivery delivery = delivery();
-        return delivery == null ? null : delivery.message(listener);
-    }
-
-    private Delivery delivery() {
-        return listener == null || RunningAttempt.isActive() ? null : Delivery.to(listener);
+    ListenerLink listeners() {
+        return listeners;
     }
 
     /** Starts to claim the key. */

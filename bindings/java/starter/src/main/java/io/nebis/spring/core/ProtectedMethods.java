@@ -5,6 +5,7 @@ import io.nebis.jni.NativeEngine;
 import io.nebis.jni.NativeException;
 import io.nebis.spring.IdempotentStep;
 import io.nebis.spring.checks.StartupChecks;
+import io.nebis.spring.checks.StreamBindings;
 import io.nebis.spring.effects.ConnectionProbe;
 import io.nebis.spring.steps.Step;
 import io.nebis.spring.web.ProtectedHandler;
@@ -138,6 +139,7 @@ final class ProtectedMethods {
             problems.check(() -> StepNames.check(all(), beans));
         }
         problems.check(() -> Declarations.check(all()));
+        problems.check(() -> StreamBindings.check(all(), beans));
         problems.report();
         started = true;
     }

@@ -156,7 +156,7 @@ public abstract class Delivery {
         } catch (Exception failure) {
             String problem = failure instanceof IdempotentException own ? own.getProblem() : null;
             decisions.report(handlingOf(failure, problem, call), problem, failure.toString());
-            if (call.ran() && !resent && isSettledBy(failure)) {
+            if (call.ran() && !resent && (failure instanceof Nack || isSettledBy(failure))) {
                 throw failure;
             }
             return carryOut(decisions, call, failure);
@@ -170,7 +170,7 @@ public abstract class Delivery {
                 && (!call.ran() || NativeRules.redeliveryFor(problem) == NativeRules.Redelivery.WAIT)) {
             return Handling.NOT_HANDLED;
         }
-        boolean isAboutMessage = isRefusal(failure)
+        boolean isAboutMessage = isRefusal(failure) || failure instanceof Nack nack && !nack.requeues()
                 || subscription.hasOwnErrorHandling() && failure instanceof RejectedException
                 || isRetriedByBroker() && !call.isTemporary(failure);
         return !call.ran() || isAboutMessage ? Handling.HANDLER_REFUSED : Handling.HANDLER_FAILED;

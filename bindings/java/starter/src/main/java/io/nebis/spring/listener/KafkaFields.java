@@ -9,6 +9,9 @@ final class KafkaFields {
     private static final String HANDLER_ADAPTER = PACKAGE + "adapter.HandlerAdapter";
     private static final String FACTORY = "org.springframework.kafka.core.DefaultKafkaConsumerFactory";
 
+    static final PrivateField CUSTOMIZER = PrivateField.of("containerCustomizer",
+            "org.springframework.kafka.config.AbstractKafkaListenerContainerFactory");
+
     static final PrivateField CONSUMER_FACTORY = PrivateField.of("consumerFactory", CONTAINER);
     static final PrivateField RECORD_INTERCEPTOR = PrivateField.of("recordInterceptor", CONTAINER);
     static final PrivateField AFTER_ROLLBACK_PROCESSOR = PrivateField.of("afterRollbackProcessor", CONTAINER);

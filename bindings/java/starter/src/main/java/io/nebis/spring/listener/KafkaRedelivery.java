@@ -7,15 +7,20 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.kafka.config.AbstractKafkaListenerContainerFactory;
+import org.springframework.kafka.config.ContainerCustomizer;
 import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
 import org.springframework.kafka.listener.AbstractMessageListenerContainer;
 import org.springframework.kafka.listener.AcknowledgingConsumerAwareMessageListener;
@@ -30,6 +35,7 @@ import org.springframework.kafka.listener.MessageListenerContainer;
 import org.springframework.kafka.listener.RecordInterceptor;
 import org.springframework.kafka.support.TopicPartitionOffset;
 import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.util.ReflectionUtils;
 import org.springframework.util.backoff.BackOff;
 import org.springframework.util.backoff.FixedBackOff;
 
@@ -44,10 +50,14 @@ final class KafkaRedelivery extends ContainerSetup {
     private static final Set<String> FOR_BOTH = Set.of("onPartitionsAssigned", "clearThreadState");
 
     private final ObjectProvider<KafkaListenerEndpointRegistry> registries;
+    private final ObjectProvider<AbstractKafkaListenerContainerFactory<?, ?, ?>> factories;
     private final Subscriptions subscriptions;
 
-    KafkaRedelivery(ObjectProvider<KafkaListenerEndpointRegistry> registries, Subscriptions subscriptions) {
+    KafkaRedelivery(ObjectProvider<KafkaListenerEndpointRegistry> registries,
+                    ObjectProvider<AbstractKafkaListenerContainerFactory<?, ?, ?>> factories,
+                    Subscriptions subscriptions) {
         this.registries = registries;
+        this.factories = factories;
         this.subscriptions = subscriptions;
     }
 
@@ -61,6 +71,9 @@ final class KafkaRedelivery extends ContainerSetup {
                 }
             }
         }
+        for (AbstractKafkaListenerContainerFactory<?, ?, ?> factory : factories) {
+            subscribeLaterContainers(factory);
+        }
     }
 
     /** Returns null if the container has no transactions. The property's name depends on the version. */
@@ -69,6 +82,26 @@ final class KafkaRedelivery extends ContainerSetup {
                 .of(KafkaFields.KAFKA_TRANSACTION_MANAGER, KafkaFields.TRANSACTION_MANAGER)
                 .map(field -> field.get(container.getContainerProperties()))
                 .filter(Objects::nonNull).findFirst().orElse(null);
+    }
+
+    @SuppressWarnings("unchecked")
+    private void subscribeLaterContainers(AbstractKafkaListenerContainerFactory<?, ?, ?> untyped) {
+        var factory = (AbstractKafkaListenerContainerFactory<AbstractMessageListenerContainer<Object, Object>, Object,
+                Object>) untyped;
+        var own = (ContainerCustomizer<Object, Object, AbstractMessageListenerContainer<Object, Object>>)
+                KafkaFields.CUSTOMIZER.get(factory);
+        factory.setContainerCustomizer(container -> {
+            if (own != null) {
+                own.configure(container);
+            }
+            // The application sets up the other containers of a factory itself.
+            if (container.getContainerProperties().getMessageListener() != null) {
+                subscriptions.closeUnregistered(KafkaSubscription.class,
+                        registries.stream().flatMap(registry -> registry.getListenerContainers().stream()).toList());
+                subscribe(container);
+                routeFailures(container);
+            }
+        });
     }
 
     /** Makes each record known to the protected methods, if the container has any and is not one for batches. */
@@ -83,6 +116,7 @@ final class KafkaRedelivery extends ContainerSetup {
         ListenerAdapter adapter = new ListenerAdapter(listener, KafkaFields.ADAPTER);
         List<ListenerMethod> methods = adapter.protectedMethods(subscriptions);
         if (methods.isEmpty() || !(listener instanceof AcknowledgingConsumerAwareMessageListener)) {
+            Subscriptions.requireNamedKeys(methods, "it takes batches");
             return;
         }
         adapter.keepFromErrorHandler(subscriptions);
@@ -134,19 +168,19 @@ final class KafkaRedelivery extends ContainerSetup {
             keep.setClassifications(Map.of(), true);
             keep.setBackOffFunction((record, failure) -> KeptMessage.causes(failure) ? AT_ONCE : FOREVER);
             keep.setSeekAfterError(others.seeksAfterHandling());
-            container.setCommonErrorHandler(route(CommonErrorHandler.class, keep, others));
+            container.setCommonErrorHandler(route(container, CommonErrorHandler.class, keep, others));
         }
         if (transactional) {
             DefaultAfterRollbackProcessor<?, ?> keep = new DefaultAfterRollbackProcessor<>(FOREVER);
             keep.setClassifications(Map.of(), true);
             keep.setBackOffFunction((record, failure) -> KeptMessage.causes(failure) ? AT_ONCE : FOREVER);
-            KafkaFields.AFTER_ROLLBACK_PROCESSOR.set(container,
-                    route(AfterRollbackProcessor.class, keep, KafkaFields.AFTER_ROLLBACK_PROCESSOR.get(container)));
+            KafkaFields.AFTER_ROLLBACK_PROCESSOR.set(container, route(container, AfterRollbackProcessor.class, keep,
+                    KafkaFields.AFTER_ROLLBACK_PROCESSOR.get(container)));
         }
     }
 
     /** Returns a handler that passes each call to one of the two, chosen by the exception among its arguments. */
-    private <T> T route(Class<T> type, Object keep, Object others) {
+    private <T> T route(MessageListenerContainer container, Class<T> type, Object keep, Object others) {
         ProxyFactory proxy = new ProxyFactory(type, (MethodInterceptor) call -> {
             if (FOR_BOTH.contains(call.getMethod().getName())) {
                 AopUtils.invokeJoinpointUsingReflection(keep, call.getMethod(), call.getArguments());
@@ -154,10 +188,45 @@ final class KafkaRedelivery extends ContainerSetup {
             Optional<Throwable> kept = Arrays.stream(call.getArguments()).filter(Throwable.class::isInstance)
                     .map(Throwable.class::cast)
                     .filter(failure -> subscriptions.redeliveryOf(failure) != Redelivery.ERROR_HANDLER).findFirst();
-            kept.ifPresent(subscriptions::repeatsListenerAfter);
+            Object[] arguments = call.getArguments().clone();
+            kept.ifPresent(failure -> subscriptions.heldCalls().causeOf(failure).ifPresentOrElse(
+                    held -> holdBack(container, arguments, held, failure),
+                    () -> subscriptions.repeatsListenerAfter(failure)));
             return AopUtils.invokeJoinpointUsingReflection(kept.isPresent() ? keep : others, call.getMethod(),
-                    call.getArguments());
+                    arguments);
         });
         return type.cast(proxy.getProxy(type.getClassLoader()));
+    }
+
+    /** An error handler gets the failed record, a list that begins with it, or a task that tries its batch again. */
+    private void holdBack(MessageListenerContainer container, Object[] arguments, HeldCalls.Held held,
+                          Throwable failure) {
+        for (int i = 0; i < arguments.length; i++) {
+            Object first = arguments[i] instanceof List<?> list && !list.isEmpty() ? list.get(0) : arguments[i];
+            if (first instanceof ConsumerRecord<?, ?> record) {
+                TopicPartition partition = new TopicPartition(record.topic(), record.partition());
+                container.pausePartition(partition);
+                resumeWhenSettled(container, partition, held);
+            } else if (first instanceof Runnable retry) {
+                arguments[i] = (Runnable) () -> {
+                    if (held.remains()) {
+                        ReflectionUtils.rethrowRuntimeException(failure);
+                    }
+                    retry.run();
+                };
+            }
+        }
+    }
+
+    private void resumeWhenSettled(MessageListenerContainer container, TopicPartition partition, HeldCalls.Held held) {
+        CompletableFuture.supplyAsync(() -> container.isRunning() && !subscriptions.isClosing() && held.remains(),
+                CompletableFuture.delayedExecutor(Redelivery.PAUSE_MILLIS, TimeUnit.MILLISECONDS))
+                .whenComplete((remains, failure) -> {
+                    if (Boolean.TRUE.equals(remains)) {
+                        resumeWhenSettled(container, partition, held);
+                    } else {
+                        container.resumePartition(partition);
+                    }
+                });
     }
 }

@@ -99,6 +99,11 @@ final class KafkaSubscription extends Subscription {
     }
 
     @Override
+    Object container() {
+        return container;
+    }
+
+    @Override
     boolean hasOwnErrorHandling() {
         return setup.ownErrorHandling();
     }

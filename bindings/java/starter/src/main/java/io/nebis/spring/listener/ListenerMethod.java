@@ -13,4 +13,9 @@ import java.lang.reflect.Method;
  * @param windowed its records are meant to expire soon
  */
 public record ListenerMethod(Method method, Class<?> targetClass, NativeOperation operation, boolean keyedById,
-                             boolean ownKey, boolean shared, boolean windowed) { }
+                             boolean ownKey, boolean shared, boolean windowed) {
+    /** Returns whether the application has said that equal content is a repeat, and so needs no message ids. */
+    public static boolean declaresContentKey(NativeOperation operation) {
+        return "all-parameters".equals(operation.setting("key-rule"));
+    }
+}

@@ -3,21 +3,63 @@ package io.nebis.spring.listener;
 
 import io.nebis.spring.IdempotentException;
 import io.nebis.spring.support.Transactions;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
 /**
- * Lets a protected method wait for its answer while a listener calls it. Another try of the whole message would repeat
- * what the listener has done before that call.
+ * Lets one call of a protected method wait for its answer while a listener makes it. Another try of the whole message
+ * would use up the broker's tries, and repeat what the listener has done before that call.
  */
 public final class MessageWait {
     /** Pauses, and returns whether the container still wants the message handled. */
     static final ThreadLocal<Predicate<IdempotentException>> PAUSE = new ThreadLocal<>();
 
-    private MessageWait() { }
+    /** The packages of containers that set no pause. Only the stack shows that one of them makes a call. */
+    private static final List<String> CONTAINERS = List.of("org.springframework.kafka.listener.",
+            "org.springframework.amqp.rabbit.listener.", "org.springframework.jms.listener.",
+            "org.springframework.pulsar.listener.", "org.apache.pulsar.client.impl.", "io.awspring.cloud.sqs.listener.",
+            "org.springframework.data.redis.stream.", "org.apache.rocketmq.client.impl.consumer.",
+            "org.apache.rocketmq.client.java.impl.consumer.");
+    /** It outlasts the lease of a process that has died, and is below Kafka's default max.poll.interval.ms. */
+    private static final Duration MAX_WAIT = Duration.ofMinutes(2);
+
+    private final Subscriptions subscriptions;
+    private final BooleanSupplier isHeld;
+    private final long start = System.nanoTime();
+
+    /**
+     * {@code isHeld} reads whether the call's record is UNKNOWN, and is null if a retry could settle that record.
+     * {@code subscriptions} is null without the listeners' auto-configuration.
+     */
+    public MessageWait(Subscriptions subscriptions, BooleanSupplier isHeld) {
+        this.subscriptions = subscriptions;
+        this.isHeld = isHeld;
+    }
 
     /** Returns whether to try again. A transaction must end instead, because the first attempt may need its locks. */
-    public static boolean pausesAfter(IdempotentException answer) {
+    public boolean pausesAfter(IdempotentException answer) {
+        if (subscriptions == null) {
+            return false;
+        }
+        Redelivery redelivery = subscriptions.redeliveryOf(answer);
+        if (redelivery == Redelivery.HOLD && isHeld != null && "outcome-unknown".equals(answer.getProblem())) {
+            subscriptions.heldCalls().add(answer, isHeld);
+        }
+        if (Transactions.isActive()) {
+            return false;
+        }
         Predicate<IdempotentException> pause = PAUSE.get();
-        return pause != null && !Transactions.isActive() && pause.test(answer);
+        if (pause != null) {
+            return pause.test(answer);
+        }
+        return redelivery == Redelivery.WAIT && System.nanoTime() - start < MAX_WAIT.toNanos() && isBelowContainer()
+                && Redelivery.pause(Redelivery.PAUSE_MILLIS, () -> !subscriptions.isClosing());
+    }
+
+    private static boolean isBelowContainer() {
+        return StackWalker.getInstance().walk(frames ->
+                frames.anyMatch(frame -> CONTAINERS.stream().anyMatch(frame.getClassName()::startsWith)));
     }
 }

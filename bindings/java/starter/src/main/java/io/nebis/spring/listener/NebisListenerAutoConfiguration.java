@@ -14,6 +14,7 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Role;
+import org.springframework.kafka.config.AbstractKafkaListenerContainerFactory;
 import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
 
 /** Lets Nebis hold back, retry and park the messages of Kafka, RabbitMQ and RocketMQ containers. */
@@ -32,8 +33,9 @@ public class NebisListenerAutoConfiguration {
     static class Kafka {
         @Bean
         KafkaRedelivery nebisKafkaRedelivery(ObjectProvider<KafkaListenerEndpointRegistry> registries,
+                                             ObjectProvider<AbstractKafkaListenerContainerFactory<?, ?, ?>> factories,
                                              Subscriptions subscriptions) {
-            return new KafkaRedelivery(registries, subscriptions);
+            return new KafkaRedelivery(registries, factories, subscriptions);
         }
     }
 

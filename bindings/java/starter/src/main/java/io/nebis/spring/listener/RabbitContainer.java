@@ -172,6 +172,11 @@ final class RabbitContainer implements MessagePostProcessor, PriorityOrdered {
         }
 
         @Override
+        Object container() {
+            return container;
+        }
+
+        @Override
         String origin() {
             return virtualHost == null || virtualHost.isEmpty() ? "/" : virtualHost;
         }

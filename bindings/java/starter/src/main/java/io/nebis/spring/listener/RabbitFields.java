@@ -18,6 +18,9 @@ final class RabbitFields {
     static final List<String> DEFAULT_ERROR_HANDLERS = List.of(DEFAULT_ERROR_HANDLER);
     static final PrivateField EXCEPTION_STRATEGY = PrivateField.of("exceptionStrategy", DEFAULT_ERROR_HANDLER);
 
+    static final PrivateField CUSTOMIZER = PrivateField.of("containerCustomizer",
+            "org.springframework.amqp.rabbit.config.AbstractRabbitListenerContainerFactory");
+
     static final PrivateField ADVICE_CHAIN = PrivateField.of("adviceChain", CONTAINER);
     static final PrivateField DEBATCHES = PrivateField.of("deBatchingEnabled", CONTAINER);
     static final PrivateField ERROR_HANDLER = PrivateField.of("errorHandler", CONTAINER);

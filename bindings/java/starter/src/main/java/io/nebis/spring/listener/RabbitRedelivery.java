@@ -2,13 +2,18 @@
 package io.nebis.spring.listener;
 
 import com.rabbitmq.client.Channel;
+import io.nebis.jni.BrokerMessage;
 import io.nebis.jni.Header;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -22,13 +27,18 @@ import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.springframework.amqp.ImmediateRequeueAmqpException;
 import org.springframework.amqp.core.Message;
+import org.springframework.amqp.core.MessageProperties;
 import org.springframework.amqp.rabbit.config.AbstractRabbitListenerContainerFactory;
+import org.springframework.amqp.rabbit.config.ContainerCustomizer;
 import org.springframework.amqp.rabbit.listener.AbstractMessageListenerContainer;
 import org.springframework.amqp.rabbit.listener.RabbitListenerEndpointRegistry;
 import org.springframework.amqp.rabbit.support.ListenerExecutionFailedException;
 import org.springframework.aop.ProxyMethodInvocation;
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.core.NestedExceptionUtils;
+import org.springframework.util.DigestUtils;
 
 /**
  * Keeps RabbitMQ messages that Nebis cannot answer yet. A container with retries, or one that does not requeue, would
@@ -36,12 +46,17 @@ import org.springframework.core.NestedExceptionUtils;
  */
 final class RabbitRedelivery extends ContainerSetup implements BeanPostProcessor {
     private static final Log LOG = LogFactory.getLog(RabbitRedelivery.class);
+    private static final int MAX_HELD_MESSAGES = 1000;
+    private static final Set<String> DELIVERY_HEADERS = Set.of(RabbitDeadLetters.DELIVERY_COUNT, "x-acquired-count");
 
     /** Carries a failure from the innermost advice to the outermost, past retry advice that would swallow it. */
     private final ThreadLocal<Throwable> toRequeue = new ThreadLocal<>();
     private final MethodInterceptor outermost = this::outermost;
     private final Subscriptions subscriptions;
     private final List<RabbitListenerEndpointRegistry> registries = new CopyOnWriteArrayList<>();
+    private final List<AbstractRabbitListenerContainerFactory<?>> factories = new CopyOnWriteArrayList<>();
+    /** The requeued messages whose listeners have called a held method, by their digest. */
+    private final Map<String, HeldCalls.Held> held = new ConcurrentHashMap<>();
 
     RabbitRedelivery(Subscriptions subscriptions) {
         this.subscriptions = subscriptions;
@@ -55,6 +70,7 @@ final class RabbitRedelivery extends ContainerSetup implements BeanPostProcessor
             chain.addAll(List.of(Objects.requireNonNullElse(factory.getAdviceChain(), new Advice[0])));
             chain.add((MethodInterceptor) this::innermost);
             factory.setAdviceChain(chain.toArray(Advice[]::new));
+            factories.add(factory);
         } else if (bean instanceof RabbitListenerEndpointRegistry registry) {
             registries.add(registry);
         }
@@ -63,19 +79,44 @@ final class RabbitRedelivery extends ContainerSetup implements BeanPostProcessor
 
     @Override
     void install() {
-        containers().forEach(container -> {
-            Object listener = RabbitFields.LISTENER.get(container);
-            ListenerAdapter adapter = new ListenerAdapter(listener, RabbitFields.ADAPTER);
-            List<ListenerMethod> methods = adapter.protectedMethods(subscriptions);
-            List<Advice> chain = List.of((Advice[]) RabbitFields.ADVICE_CHAIN.get(container));
-            if (!methods.isEmpty() && chain.contains(outermost) && !container.isConsumerBatchEnabled()) {
-                adapter.keepFromErrorHandler(subscriptions);
-                boolean ownAdvice = chain.size() > 2;
-                boolean handlesErrors =
-                        adapter.hasErrorHandler() || Boolean.TRUE.equals(RabbitFields.RETURNS_EXCEPTIONS.get(listener));
-                new RabbitContainer(container, subscriptions, methods, ownAdvice || handlesErrors).install();
+        containers().forEach(this::subscribe);
+        factories.forEach(this::subscribeLaterContainers);
+    }
+
+    /** It uses a proxy, because the signature of a customizer differs between versions. */
+    @SuppressWarnings("unchecked")
+    private <C extends AbstractMessageListenerContainer> void subscribeLaterContainers(
+            AbstractRabbitListenerContainerFactory<C> factory) {
+        Object own = RabbitFields.CUSTOMIZER.get(factory);
+        factory.setContainerCustomizer(ProxyFactory.getProxy(ContainerCustomizer.class, (MethodInterceptor) call -> {
+            if (call.getMethod().getDeclaringClass() == Object.class) {
+                return toString();
             }
-        });
+            if (own != null) {
+                AopUtils.invokeJoinpointUsingReflection(own, call.getMethod(), call.getArguments());
+            }
+            subscriptions.closeUnregistered(RabbitContainer.Queue.class, containers().toList());
+            subscribe((AbstractMessageListenerContainer) call.getArguments()[0]);
+            return null;
+        }));
+    }
+
+    private void subscribe(AbstractMessageListenerContainer container) {
+        Object listener = RabbitFields.LISTENER.get(container);
+        ListenerAdapter adapter = new ListenerAdapter(listener, RabbitFields.ADAPTER);
+        List<ListenerMethod> methods = adapter.protectedMethods(subscriptions);
+        List<Advice> chain = List.of((Advice[]) RabbitFields.ADVICE_CHAIN.get(container));
+        if (!chain.contains(outermost)) {
+            Subscriptions.requireNamedKeys(methods, "its container factory is not a bean");
+        } else if (container.isConsumerBatchEnabled()) {
+            Subscriptions.requireNamedKeys(methods, "it takes batches");
+        } else if (!methods.isEmpty()) {
+            adapter.keepFromErrorHandler(subscriptions);
+            boolean ownAdvice = chain.size() > 2;
+            boolean handlesErrors =
+                    adapter.hasErrorHandler() || Boolean.TRUE.equals(RabbitFields.RETURNS_EXCEPTIONS.get(listener));
+            new RabbitContainer(container, subscriptions, methods, ownAdvice || handlesErrors).install();
+        }
     }
 
     /** The arguments of a delivery are the channel, and a message or a list of messages. */
@@ -121,6 +162,7 @@ final class RabbitRedelivery extends ContainerSetup implements BeanPostProcessor
                     && waitForRetry(delivery, answer));
             RuntimeException failure = null;
             try {
+                throwIfStillHeld(delivery, repeated);
                 ((ProxyMethodInvocation) delivery).invocableClone().proceed();
             } catch (RuntimeException e) {
                 failure = e;
@@ -137,13 +179,50 @@ final class RabbitRedelivery extends ContainerSetup implements BeanPostProcessor
                 return null;
             }
             if (subscriptions.redeliveryOf(failure) != Redelivery.ERROR_HANDLER) {
-                subscriptions.repeatsListenerAfter(failure);
+                noteRepeat(delivery, failure);
             }
             if (received != null && received.resent() || !waitForRetry(delivery, failure)) {
                 toRequeue.set(failure);
                 return null;
             }
         }
+    }
+
+    private void noteRepeat(MethodInvocation delivery, RuntimeException failure) {
+        Optional<HeldCalls.Held> cause = subscriptions.heldCalls().causeOf(failure);
+        if (cause.isEmpty()) {
+            subscriptions.repeatsListenerAfter(failure);
+            return;
+        }
+        if (held.size() >= MAX_HELD_MESSAGES) {
+            held.clear(); // other instances may have finished them
+        }
+        messages(delivery).forEach(message -> held.put(digestOf(message), cause.get()));
+    }
+
+    private void throwIfStillHeld(MethodInvocation delivery, boolean repeated) {
+        for (Message message : held.isEmpty() ? List.<Message>of() : messages(delivery)) {
+            if (!repeated && !Boolean.TRUE.equals(message.getMessageProperties().getRedelivered())) {
+                continue;
+            }
+            String digest = digestOf(message);
+            HeldCalls.Held call = held.get(digest);
+            if (call != null && call.remains()) {
+                throw call.refusal();
+            }
+            held.remove(digest);
+        }
+    }
+
+    /** RabbitMQ has no position by which to recognize a message. Its own headers change with each delivery. */
+    private static String digestOf(Message message) {
+        MessageProperties properties = message.getMessageProperties();
+        Map<String, Integer> headers = new TreeMap<>();
+        properties.getHeaders()
+                .forEach((name, value) -> headers.put(name, Arrays.hashCode(BrokerMessage.bytes(value))));
+        headers.keySet().removeAll(DELIVERY_HEADERS);
+        return String.join("/", properties.getConsumerQueue(), properties.getMessageId(),
+                Integer.toString(headers.hashCode()), DigestUtils.md5DigestAsHex(message.getBody()));
     }
 
     /**

@@ -32,6 +32,11 @@ final class RocketMqSubscription extends Subscription {
     }
 
     @Override
+    Object container() {
+        return container;
+    }
+
+    @Override
     String origin() {
         return namespace;
     }

@@ -31,4 +31,12 @@ public final class SkippedListener {
             skipped.set(true);
         }
     }
+
+    /** The listener has settled its message itself. RabbitMQ would close the channel after a second answer. */
+    static void cancel() {
+        AtomicBoolean skipped = DELIVERY.get();
+        if (skipped != null) {
+            skipped.set(false);
+        }
+    }
 }

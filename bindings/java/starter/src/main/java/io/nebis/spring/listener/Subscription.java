@@ -41,6 +41,8 @@ abstract class Subscription implements NativeConsumer.DeadLetters {
         this.deadLetter = deadLetter;
     }
 
+    abstract Object container();
+
     /** Returns whether the application or the broker retries and dead-letters failed messages. */
     abstract boolean hasOwnErrorHandling();
 

@@ -2,6 +2,7 @@
 package io.nebis.spring.listener;
 
 import io.nebis.jni.NativeConsumer;
+import io.nebis.spring.boot.NebisStartupException;
 import io.nebis.spring.support.Causes;
 import java.time.Duration;
 import java.util.List;
@@ -32,6 +33,7 @@ public final class Subscriptions implements SmartLifecycle, ApplicationListener<
     private final List<ListenerMethod> methods = new CopyOnWriteArrayList<>();
     private final List<Subscription> all = new CopyOnWriteArrayList<>();
     private final List<Runnable> beforeClose = new CopyOnWriteArrayList<>();
+    private final HeldCalls heldCalls = new HeldCalls();
     private final AtomicBoolean warnedOfRepeat = new AtomicBoolean();
     private volatile boolean running;
     private volatile boolean closing;
@@ -63,6 +65,32 @@ public final class Subscriptions implements SmartLifecycle, ApplicationListener<
             subscription.start();
         }
         return subscription;
+    }
+
+    /** An application may replace its containers any number of times, and each subscription has a thread. */
+    void closeUnregistered(Class<? extends Subscription> kind, List<?> registered) {
+        List<Subscription> gone = all.stream()
+                .filter(one -> kind.isInstance(one) && !registered.contains(one.container()) && !one.isRunning())
+                .toList();
+        all.removeAll(gone);
+        gone.forEach(Subscription::stop);
+    }
+
+    /** Throws unless each method names its key, because Nebis cannot see the ids of this container's messages. */
+    static void requireNamedKeys(List<ListenerMethod> called, String reason) {
+        List<String> keyless = called.stream()
+                .filter(one -> one.keyedById() && !ListenerMethod.declaresContentKey(one.operation()))
+                .map(one -> one.targetClass().getName() + "." + one.method().getName() + "()").toList();
+        if (!keyless.isEmpty()) {
+            throw new NebisStartupException("@Idempotent cannot protect " + String.join(", ", keyless) + ": " + reason
+                    + ", and it names no key, so a second message with equal content would be dropped.",
+                    "Annotate a method that handles one message, and set keyExpression or keyFromHeader to an id that "
+                            + "the producer gives to each event.");
+        }
+    }
+
+    HeldCalls heldCalls() {
+        return heldCalls;
     }
 
     Redelivery redeliveryOf(Throwable failure) {

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.rabbitmq.client.Channel;
 import io.nebis.spring.Idempotent;
+import io.nebis.spring.IdempotentContext;
 import io.nebis.spring.listener.ListenerResults;
 import io.nebis.spring.method.MethodKind;
 import jakarta.jms.JMSException;
@@ -84,8 +85,15 @@ class ListenerKindsTest {
         @Override
         @Idempotent(keyExpression = "#batch[0].keys", settings = "max-response-bytes=0")
         public ConsumeConcurrentlyStatus consumeMessage(List<MessageExt> batch, ConsumeConcurrentlyContext context) {
+            if (runs.get() == 0 && "bank closed".equals(batch.get(0).getTags())) {
+                IdempotentContext.current().markNotExecuted();
+            }
             return runs.incrementAndGet() == 2 ? ConsumeConcurrentlyStatus.CONSUME_SUCCESS
                     : ConsumeConcurrentlyStatus.RECONSUME_LATER;
+        }
+
+        public int runs() {
+            return runs.get();
         }
     }
 
@@ -140,8 +148,22 @@ class ListenerKindsTest {
         try (var context = Contexts.inMemory(FailsOnce.class).run()) {
             MessageExt message = new MessageExt();
             message.setKeys("order-7");
+            message.setTags("bank closed");
             assertThat(Stream.generate(() -> context.getBean(FailsOnce.class).consumeMessage(List.of(message), null))
                     .limit(3).map(Enum::name)).containsExactly("RECONSUME_LATER", "CONSUME_SUCCESS", "CONSUME_SUCCESS");
+            assertThat(context.getBean(FailsOnce.class).runs()).isEqualTo(2);
+        }
+    }
+
+    @Test
+    void aRequestForRedeliveryAfterAPossibleEffectIsHeld() {
+        try (var context = Contexts.inMemory(FailsOnce.class).run()) {
+            FailsOnce listener = context.getBean(FailsOnce.class);
+            MessageExt message = new MessageExt();
+            message.setKeys("order-7");
+            assertThat(listener.consumeMessage(List.of(message), null))
+                    .isEqualTo(ConsumeConcurrentlyStatus.RECONSUME_LATER);
+            Contexts.assertProblem("outcome-unknown", () -> listener.consumeMessage(List.of(message), null));
         }
     }
 

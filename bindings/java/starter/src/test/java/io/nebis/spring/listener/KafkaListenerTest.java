@@ -47,7 +47,7 @@ import org.springframework.scheduling.concurrent.SimpleAsyncTaskScheduler;
 import org.springframework.util.backoff.FixedBackOff;
 
 @Tag("brokers")
-class KafkaListenerTest extends BrokerCases {
+class KafkaListenerTest extends AnnotatedBrokerCases {
     private final Map<String, Object> connection = Map.of("bootstrap.servers", Applications.server("KAFKA"));
     private final Admin admin = Admin.create(connection);
     private final KafkaProducer<String, String> producer =
@@ -200,6 +200,11 @@ class KafkaListenerTest extends BrokerCases {
     @Override
     SpringApplicationBuilder plainApplication() {
         return with(Plain.class);
+    }
+
+    @Override
+    SpringApplicationBuilder listening(Class<?>... beans) {
+        return with(beans);
     }
 
     @Override

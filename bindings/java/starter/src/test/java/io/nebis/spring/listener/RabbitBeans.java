@@ -10,12 +10,12 @@ import io.nebis.spring.listener.BrokerCases.Effects;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
 import org.springframework.amqp.core.Message;
 import org.springframework.amqp.rabbit.annotation.RabbitListener;
 import org.springframework.amqp.rabbit.config.ContainerCustomizer;
 import org.springframework.amqp.rabbit.listener.SimpleMessageListenerContainer;
 import org.springframework.amqp.rabbit.retry.MessageRecoverer;
+import org.springframework.amqp.support.AmqpHeaders;
 import org.springframework.amqp.support.postprocessor.GUnzipPostProcessor;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
@@ -24,6 +24,7 @@ import org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration;
 import org.springframework.boot.autoconfigure.jdbc.DataSourceTransactionManagerAutoConfiguration;
 import org.springframework.boot.autoconfigure.transaction.TransactionAutoConfiguration;
 import org.springframework.context.annotation.Bean;
+import org.springframework.messaging.handler.annotation.Header;
 import org.springframework.transaction.annotation.Transactional;
 
 /** The listeners and services of {@link RabbitListenerTest}. */
@@ -96,28 +97,6 @@ final class RabbitBeans {
         }
     }
 
-    static class Payments {
-        @Autowired
-        Effects effects;
-
-        @Idempotent(bizType = "consume", keyExpression = "#p0", scope = "public")
-        public void pay(String order) {
-            effects.handle(order);
-        }
-    }
-
-    static class BooksFees {
-        final List<String> fees = new CopyOnWriteArrayList<>();
-        @Autowired
-        Payments payments;
-
-        @RabbitListener(queues = "${destination}")
-        public void on(String message) {
-            fees.add(message);
-            payments.pay(message);
-        }
-    }
-
     static class Steps {
         @Autowired
         Effects effects;
@@ -143,6 +122,22 @@ final class RabbitBeans {
         @Bean
         ContainerCustomizer<SimpleMessageListenerContainer> unzip() {
             return container -> container.setAfterReceivePostProcessors(new GUnzipPostProcessor());
+        }
+    }
+
+    static class Rejecting {
+        @Autowired
+        Effects effects;
+
+        @RabbitListener(queues = "${destination}")
+        @Idempotent(bizType = "consume")
+        public void on(String message, Channel channel, @Header(AmqpHeaders.DELIVERY_TAG) long tag) throws IOException {
+            try {
+                effects.handle(message);
+                channel.basicAck(tag, false);
+            } catch (IllegalStateException failure) {
+                channel.basicReject(tag, false);
+            }
         }
     }
 

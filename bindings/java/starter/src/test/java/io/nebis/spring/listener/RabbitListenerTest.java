@@ -12,16 +12,15 @@ import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.GetResponse;
 import io.nebis.spring.NotExecutedException;
 import io.nebis.spring.boot.Applications;
-import io.nebis.spring.listener.RabbitBeans.BooksFees;
 import io.nebis.spring.listener.RabbitBeans.CallsService;
 import io.nebis.spring.listener.RabbitBeans.Compressed;
 import io.nebis.spring.listener.RabbitBeans.InSteps;
 import io.nebis.spring.listener.RabbitBeans.Listener;
 import io.nebis.spring.listener.RabbitBeans.ManualListener;
 import io.nebis.spring.listener.RabbitBeans.OneCommit;
-import io.nebis.spring.listener.RabbitBeans.Payments;
 import io.nebis.spring.listener.RabbitBeans.Plain;
 import io.nebis.spring.listener.RabbitBeans.Rabbit;
+import io.nebis.spring.listener.RabbitBeans.Rejecting;
 import io.nebis.spring.listener.RabbitBeans.Service;
 import io.nebis.spring.listener.RabbitBeans.Steps;
 import io.nebis.spring.listener.RabbitBeans.Transactions;
@@ -34,12 +33,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.amqp.core.Message;
 import org.springframework.amqp.core.MessageBuilder;
 import org.springframework.amqp.core.MessageProperties;
@@ -52,7 +52,7 @@ import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ApplicationContext;
 
 @Tag("brokers")
-class RabbitListenerTest extends BrokerCases {
+class RabbitListenerTest extends AnnotatedBrokerCases {
     private final String address = "amqp://admin:admin-secret@" + Applications.server("RABBITMQ");
     private Connection connection;
     private Channel channel;
@@ -137,7 +137,12 @@ class RabbitListenerTest extends BrokerCases {
 
     @Override
     SpringApplicationBuilder plainApplication() {
-        return Applications.builder(Plain.class, Rabbit.class).properties("spring.rabbitmq.addresses=" + address);
+        return listening(Plain.class);
+    }
+
+    @Override
+    SpringApplicationBuilder listening(Class<?>... beans) {
+        return Applications.builder(beans).sources(Rabbit.class).properties("spring.rabbitmq.addresses=" + address);
     }
 
     @Override
@@ -192,18 +197,40 @@ class RabbitListenerTest extends BrokerCases {
         await().atMost(PATIENCE).until(() -> remaining() == 1);
     }
 
-    @Test
-    void aDuplicateWaitsInTheServiceAndDoesNotRepeatItsListener() {
-        try (var context = start(with(BooksFees.class).sources(Payments.class))) {
-            CompletableFuture<Void> finish = new CompletableFuture<>();
-            effects.nextRun.put("a", finish::join);
-            new Thread(() -> context.getBean(Payments.class).pay("a")).start();
-            await().atMost(PATIENCE).until(effects.nextRun::isEmpty);
-            send("a", "b");
-            awaitAnswers(context, "in_progress", 3);
-            finish.complete(null);
-            awaitDone("a", "b");
-            assertThat(context.getBean(BooksFees.class).fees).containsExactly("a", "b");
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRejectedMessageRunsWhenItsRetryQueueReturnsIt(boolean withNebis) throws Exception {
+        String retry = destination + ".retry";
+        channel.queueDelete(destination);
+        channel.queueDeclare(destination, true, false, false,
+                Map.of("x-dead-letter-exchange", "", "x-dead-letter-routing-key", retry));
+        channel.queueDeclare(retry, true, false, false,
+                Map.of("x-message-ttl", 0, "x-dead-letter-exchange", "", "x-dead-letter-routing-key", destination));
+        failOnce("a");
+        try (var context = startWithDatabase(Rejecting.class, "nebis.idempotent.enabled=" + withNebis)) {
+            send("a");
+            awaitDone("a");
+            assertThat(context.isRunning()).isTrue();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anEqualMessageThatWasPrefetchedBeforeIsNotDropped(boolean withNebis) throws Exception {
+        publish("no id");
+        publish("no id");
+        take(destination);
+        channel.basicNack(take(destination).getEnvelope().getDeliveryTag(), true, true);
+        try (var context = start(plainApplication(), "nebis.idempotent.enabled=" + withNebis)) {
+            if (withNebis) {
+                awaitParked("maybe-duplicate");
+                assertThat(nebis("parked", "resend", "--all", "--yes", "--reason", "test"))
+                        .contains("failed", "publish it again with an id");
+                awaitAnswers(context, "fresh", 1);
+                awaitDone("no id");
+            } else {
+                awaitDone("no id", "no id");
+            }
         }
     }
 
@@ -276,7 +303,7 @@ class RabbitListenerTest extends BrokerCases {
             publishTo(destination, "refunded", properties, "17");
             publish("no id");
             publish("no id");
-            awaitParked("mismatch", "key-missing");
+            awaitParked("mismatch", "maybe-duplicate");
             awaitDone("17", "no id");
         }
     }

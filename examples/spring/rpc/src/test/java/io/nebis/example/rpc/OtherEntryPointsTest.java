@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.nebis.jni.NativeEngine;
 import io.nebis.spring.Idempotent;
 import io.nebis.spring.Idempotent.Effects;
 import io.nebis.spring.Idempotent.Scope;
@@ -33,6 +34,7 @@ import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.cloud.context.environment.EnvironmentChangeEvent;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.messaging.Message;
 import org.springframework.messaging.support.MessageBuilder;
@@ -57,6 +59,24 @@ class OtherEntryPointsTest {
         }
     }
     // [/consumer]
+
+    static class Bank {
+        @Autowired Ledger ledger;
+
+        @Idempotent(bizType = "streamCharge", effects = Effects.EXTERNAL, keyExpression = "#order",
+                scope = Scope.PUBLIC, recordExpireHours = 24)
+        public void charge(String order) {
+            ledger.add("streamCharge", order);
+            throw new IllegalStateException("the connection broke");
+        }
+    }
+
+    static class Charges {
+        @Bean
+        Consumer<String> charges(Bank bank) {
+            return bank::charge;
+        }
+    }
 
     static class WithoutKey implements Consumer<Message<String>> {
         @Override
@@ -113,25 +133,30 @@ class OtherEntryPointsTest {
     @AutoConfigureCrashTest
     static class WithCrashTest { }
 
+    private static ConfigurableApplicationContext startStream(List<Class<?>> beans, String... settings) {
+        return Apps.start(List.of(Apps.CLOUD), beans, Stream.concat(Stream.of("logging.level.root=off",
+                "spring.rabbitmq.addresses=amqp://admin:admin-secret@" + System.getenv("NEBIS_TEST_RABBITMQ")),
+                Stream.of(settings)).toArray(String[]::new));
+    }
+
     @Test
-    void equalMessagesBothRunAndARefusedOneReturns() throws Exception {
+    void equalMessagesBothRunAndOneInProgressWaits() throws Exception {
         String item = UUID.randomUUID().toString();
-        try (var app = Apps.start(List.of(Apps.CLOUD), List.of(Likes.class),
-                "spring.config.import=classpath:stream.properties", "spring.cloud.function.definition=likes",
-                "spring.cloud.stream.bindings.likes-in-0.consumer.max-attempts=1", "logging.level.root=off",
-                "spring.rabbitmq.addresses=amqp://admin:admin-secret@" + System.getenv("NEBIS_TEST_RABBITMQ"))) {
+        try (var app = startStream(List.of(Likes.class), "spring.config.import=classpath:stream.properties",
+                "spring.cloud.function.definition=likes",
+                "spring.cloud.stream.bindings.likes-in-0.consumer.max-attempts=1")) {
             RabbitTemplate rabbit = app.getBean(RabbitTemplate.class);
             Consumer<String> send = event -> rabbit.convertAndSend("likes", "", item, message -> {
                 message.getMessageProperties().setHeader("eventId", item + event);
                 return message;
             });
-            // Another attempt has the key until the binder has given the message up once.
+            // Another attempt has the key for more tries than the binder would make.
             app.getBean(TransactionTemplate.class).executeWithoutResult(open -> {
                 app.getBean(Likes.class)
                         .accept(MessageBuilder.withPayload(item).setHeader("eventId", item + "a").build());
                 send.accept("a");
-                await().atMost(Apps.PATIENCE).until(() ->
-                        app.getBean(AmqpAdmin.class).getQueueInfo("likes.counter.dlq").getMessageCount() == 1);
+                await().atMost(Apps.PATIENCE).until(() -> app.getBean(NativeEngine.class).metrics().lines().anyMatch(
+                        line -> line.matches("nebis_requests_total.*\"like\".*\"in_progress\"} ([2-9]|\\d\\d+)")));
                 open.setRollbackOnly();
             });
             await().atMost(Apps.PATIENCE).until(() -> Apps.effects(app, item) == 1);
@@ -139,7 +164,34 @@ class OtherEntryPointsTest {
             await().atMost(Apps.PATIENCE).until(() -> Apps.number(app, "SELECT count(*) FROM idempotent_record "
                     + "WHERE status = 1 AND trace_id LIKE ?", "%" + item + "b") == 1);
             assertThat(Apps.effects(app, item)).isEqualTo(2);
+            assertThat(app.getBean(AmqpAdmin.class).getQueueInfo("likes.counter.dlq").getMessageCount()).isZero();
         }
+    }
+
+    @Test
+    void aHeldMessageIsKeptInTheDeadLetterQueue() {
+        String order = UUID.randomUUID().toString();
+        try (var app = startStream(List.of(Bank.class, Charges.class), "spring.cloud.function.definition=charges",
+                "spring.cloud.stream.bindings.charges-in-0.group=bank",
+                "spring.cloud.stream.bindings.charges-in-0.consumer.back-off-initial-interval=1",
+                "spring.cloud.stream.rabbit.bindings.charges-in-0.consumer.auto-bind-dlq=true")) {
+            RabbitTemplate rabbit = app.getBean(RabbitTemplate.class);
+            rabbit.convertAndSend("charges-in-0", "", order);
+            assertThat(rabbit.receive("charges-in-0.bank.dlq", Apps.PATIENCE.toMillis()).getBody()).asString()
+                    .isEqualTo(order);
+            assertThat(Apps.effects(app, order)).isEqualTo(1);
+        }
+    }
+
+    @Test
+    void aBindingThatWouldDropAHeldMessageStopsTheStart() {
+        List<Class<?>> beans = List.of(Likes.class, Bank.class, Charges.class);
+        String functions = "spring.cloud.function.definition=likes;charges";
+        startStream(beans, functions, "nebis.idempotent.enabled=false").close();
+        assertThatThrownBy(() -> startStream(beans, functions, "spring.cloud.stream.bindings.likes-in-0.group=counter"))
+                .hasMessageContainingAll("The binding 'likes-in-0' would drop", "Bank.charge()",
+                        "spring.cloud.stream.rabbit.bindings.likes-in-0.consumer.auto-bind-dlq=true",
+                        "spring.cloud.stream.bindings.charges-in-0.group=");
     }
 
     @ParameterizedTest

@@ -1,0 +1,149 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.checks;
+
+import io.nebis.spring.boot.NebisStartupException;
+import io.nebis.spring.effects.DeclaredEffects;
+import io.nebis.spring.json.Accessors;
+import io.nebis.spring.json.Supertypes;
+import io.nebis.spring.method.IdempotentMethod;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.beans.BeanWrapper;
+import org.springframework.beans.BeanWrapperImpl;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.messaging.SubscribableChannel;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
+import org.springframework.util.StringUtils;
+
+/**
+ * Finds the bindings of Spring Cloud Stream that would drop a message for which Nebis throws. The binders for RabbitMQ
+ * and Kafka do so after three tries, unless they have a dead-letter queue.
+ */
+public final class StreamBindings {
+    private static final String PACKAGE = "org.springframework.cloud.stream.";
+    private static final String FUNCTION = PACKAGE + "function.BindableFunctionProxyFactory";
+    private static final String PROPERTY = "spring.cloud.stream.";
+
+    private final Collection<? extends IdempotentMethod> methods;
+    private final ConfigurableListableBeanFactory beans;
+
+    private StreamBindings(Collection<? extends IdempotentMethod> methods, ConfigurableListableBeanFactory beans) {
+        this.methods = methods;
+        this.beans = beans;
+    }
+
+    /** Throws one error for all such bindings. */
+    public static void check(Collection<? extends IdempotentMethod> methods, ConfigurableListableBeanFactory beans) {
+        if (ClassUtils.isPresent(FUNCTION, beans.getBeanClassLoader())) {
+            new StreamBindings(methods, beans).check();
+        }
+    }
+
+    private void check() {
+        List<String> problems = new ArrayList<>();
+        List<String> remedies = new ArrayList<>();
+        for (Object function : beans.getBeansOfType(type(FUNCTION)).values()) {
+            String definition = Objects.toString(Accessors.call(function, "getFunctionDefinition"), "");
+            IdempotentMethod method = reachedBy(definition);
+            for (Object binding : method == null ? List.of() : (Collection<?>) Accessors.call(function, "getInputs")) {
+                List<String> changes = changesFor(binding.toString());
+                if (!changes.isEmpty()) {
+                    problems.add("The binding '" + binding + "' would drop a message for which "
+                            + StartupChecks.describe(method.method()) + " has no answer, as after a crash.");
+                    remedies.addAll(changes);
+                }
+            }
+        }
+        if (!problems.isEmpty()) {
+            throw new NebisStartupException(String.join("\n", problems), "Give each binding a dead-letter queue, as "
+                    + "docs/guide/spring-listeners.md describes:\n    " + String.join("\n    ", remedies));
+        }
+    }
+
+    /** Returns a protected method of the functions, or one with an outside effect among the beans that they use. */
+    private IdempotentMethod reachedBy(String definition) {
+        List<String> functions = Arrays.stream(definition.split("[|,]")).map(String::strip).toList();
+        Set<String> used = new HashSet<>();
+        functions.forEach(name -> addWithDependencies(name, used));
+        Stream<IdempotentMethod> own = functions.stream().flatMap(this::methodsOf);
+        Stream<IdempotentMethod> routed = !functions.contains("functionRouter") ? Stream.empty()
+                : methods.stream().filter(EntryPointChecks::isStreamConsumer).map(IdempotentMethod.class::cast);
+        Stream<IdempotentMethod> external = used.stream().sorted().flatMap(this::methodsOf)
+                .filter(method -> method.effects() == DeclaredEffects.EXTERNAL);
+        return Stream.of(own, routed, external).flatMap(found -> found).findFirst().orElse(null);
+    }
+
+    private void addWithDependencies(String name, Set<String> used) {
+        if (used.add(name)) {
+            Arrays.stream(beans.getDependenciesForBean(name)).forEach(next -> addWithDependencies(next, used));
+        }
+    }
+
+    private Stream<IdempotentMethod> methodsOf(String name) {
+        Object bean = beans.getSingleton(name);
+        Class<?> type = bean == null ? null : ClassUtils.getUserClass(AopProxyUtils.ultimateTargetClass(bean));
+        return methods.stream().filter(method -> method.targetClass() == type).map(IdempotentMethod.class::cast);
+    }
+
+    /** Returns nothing if the binding keeps a failed message, or if Nebis does not know its binder. */
+    private List<String> changesFor(String binding) {
+        Object all = beans.getBean(type(PACKAGE + "config.BindingServiceProperties"));
+        BeanWrapper general = new BeanWrapperImpl(Accessors.call(all, "getBindingProperties", binding));
+        Object binder = binderNamed((String) general.getPropertyValue("binder"));
+        if (!Supertypes.include(binder.getClass(), Set.of(PACKAGE + "binder.ExtendedPropertiesBinder"))) {
+            return List.of();
+        }
+        BeanWrapper own = new BeanWrapperImpl(Accessors.call(binder, "getExtendedConsumerProperties", binding));
+        boolean isRabbit = own.isReadableProperty("autoBindDlq");
+        if (!isRabbit && !own.isReadableProperty("enableDlq")) {
+            return List.of();
+        }
+        List<String> changes = new ArrayList<>();
+        if (!hasText(general, "group")) {
+            changes.add(PROPERTY + "bindings." + binding + ".group=<a name for this application>");
+        }
+        if (hasText(general, "errorHandlerDefinition")) {
+            changes.add("remove " + PROPERTY + "bindings." + binding + ".error-handler-definition, which replaces the "
+                    + "dead-letter queue");
+        }
+        if (isRabbit ? !hasRabbitDeadLetters(own) : !isTrue(own, "enableDlq")) {
+            changes.add(isRabbit ? PROPERTY + "rabbit.bindings." + binding + ".consumer.auto-bind-dlq=true"
+                    : PROPERTY + "kafka.bindings." + binding + ".consumer.enable-dlq=true");
+        }
+        if (isRabbit && !isTrue(own, "durableSubscription")) {
+            changes.add(PROPERTY + "rabbit.bindings." + binding + ".consumer.durable-subscription=true");
+        }
+        return changes;
+    }
+
+    /** The name is null for the default binder. */
+    private Object binderNamed(String name) {
+        Class<?> factory = type(PACKAGE + "binder.BinderFactory");
+        return ReflectionUtils.invokeMethod(ClassUtils.getMethod(factory, "getBinder", String.class, Class.class),
+                beans.getBean(factory), name, SubscribableChannel.class);
+    }
+
+    private Class<?> type(String name) {
+        return ClassUtils.resolveClassName(name, beans.getBeanClassLoader());
+    }
+
+    private static boolean hasRabbitDeadLetters(BeanWrapper own) {
+        return isTrue(own, "autoBindDlq") || isTrue(own, "republishToDlq") && hasText(own, "deadLetterExchange");
+    }
+
+    private static boolean isTrue(BeanWrapper properties, String name) {
+        return Boolean.TRUE.equals(properties.getPropertyValue(name));
+    }
+
+    private static boolean hasText(BeanWrapper properties, String name) {
+        return StringUtils.hasText((String) properties.getPropertyValue(name));
+    }
+}

@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.listener;
+
+import io.nebis.jni.NativeException;
+import io.nebis.spring.IdempotentException;
+import io.nebis.spring.support.Causes;
+import java.util.Collections;
+import java.util.Map;
+import java.util.Optional;
+import java.util.WeakHashMap;
+import java.util.function.BooleanSupplier;
+
+/**
+ * The refusals of calls whose records wait for an operator. A container reads such a record in place of calling its
+ * listener again, which would repeat what the listener does outside the protected method.
+ */
+final class HeldCalls {
+    /** One refused call. */
+    record Held(IdempotentException refusal, BooleanSupplier isUnknown) {
+        /** Without the store, the call would have no answer either. */
+        boolean remains() {
+            try {
+                return isUnknown.getAsBoolean();
+            } catch (NativeException unavailable) {
+                return true;
+            }
+        }
+    }
+
+    private final Map<IdempotentException, BooleanSupplier> byRefusal =
+            Collections.synchronizedMap(new WeakHashMap<>());
+
+    void add(IdempotentException refusal, BooleanSupplier isUnknown) {
+        byRefusal.put(refusal, isUnknown);
+    }
+
+    /** Returns the call whose refusal has caused a listener's failure. */
+    Optional<Held> causeOf(Throwable failure) {
+        return Causes.of(failure).filter(byRefusal::containsKey).findFirst()
+                .map(cause -> new Held((IdempotentException) cause, byRefusal.get(cause)));
+    }
+}

@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.listener;
+
+import io.nebis.spring.IdempotentException;
+
+/** The failure of a listener that has given its message back, and has returned. Records hold this class's name. */
+final class Nack extends IdempotentException {
+    private static final long serialVersionUID = 1L;
+
+    private final boolean requeues;
+
+    /** The C API parks a message whose record has this problem type. */
+    Nack(boolean requeues) {
+        super("nacked", "the listener has given its message back to the broker", 0, null, null);
+        this.requeues = requeues;
+    }
+
+    /** Returns false if the listener has refused the message, which is no sign of an outage. */
+    boolean requeues() {
+        return requeues;
+    }
+}
