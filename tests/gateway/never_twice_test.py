@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """No failure of the service, the client or the gateway sends a request to the service a second time."""
 import collections
+import contextlib
 import socket
 import sqlite3
 import time
@@ -171,9 +172,15 @@ class Pool(GatewayTest):
 
     def test_closed_connection_is_not_used(self):
         self.start_pool(idle_millis="1m")
-        for key in range(20):
+        closed = 0
+        for key in range(200):
             self.assert_fresh(self.client.send(order(key)).response())
-            self.service.last.connection.socket.shutdown(socket.SHUT_RDWR)
+            with contextlib.suppress(OSError):  # the gateway has not kept this one
+                self.service.last.connection.socket.shutdown(socket.SHUT_RDWR)
+                closed += 1
+            if closed == 20:
+                break
+        self.assertEqual(closed, 20)
 
     def test_bytes_after_a_response_reach_no_other_request(self):
         self.start_pool(idle_millis="1m")
