@@ -57,6 +57,16 @@ nebis_status nebis_report_step(const nebis_call* request, uint32_t step_id, nebi
         if (!execution || !execution->state()->steps)
             return api::misuse("nebis_report_step: pass the call of a request with steps whose handler is running");
         nebis::runtime::StepRun& run = *execution->state()->steps;
+        const nebis::Store* const store = execution->state()->store;
+        // With a single writer, the mark would wait for the transaction that waits for it.
+        if (report == NEBIS_REQUEST_BEFORE_EFFECT && store && !store->traits().single_writer) {
+            const auto marked = run.mark_own_effect();
+            return marked ? NEBIS_OK : api::fail(marked.error());
+        }
+        if (report >= NEBIS_REQUEST_BEFORE_EFFECT && report <= NEBIS_REQUEST_HAD_NO_EFFECT) {
+            run.set_own_effect(report != NEBIS_REQUEST_HAD_NO_EFFECT);
+            return NEBIS_OK;
+        }
         bool known = report == NEBIS_STEP_INTERRUPTED;
         if (known) run.interrupt();
         if (report == NEBIS_STEP_WROTE_NOTHING) known = run.set_wrote_nothing(step_id);

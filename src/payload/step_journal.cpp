@@ -13,6 +13,8 @@ namespace {
 
 constexpr std::string_view journal_tag = "nebis-journal-1:";
 constexpr int journal_status = 102;
+constexpr std::string_view only_own_effect = "effect";
+constexpr std::string_view own_effect_and_undoing = "effect,undoing";
 
 /// The state, the kind, the difference, `may_be_skipped` and `wrote_nothing`, each as one of these characters.
 /// Since release 0.6.0, three more follow: `returned`, `follows_failed_undo` and `is_refused_undo`.
@@ -58,8 +60,9 @@ std::optional<JournalEntry> decode_entry(std::string_view bytes) {
 }  // namespace
 
 bool StepJournal::accept_difference() {
-    if (stop_reason.empty()) return false;
+    if (stop_reason.empty() && !own_effect) return false;
     bool accepted = !std::exchange(complete, true);
+    accepted = std::exchange(own_effect, false) || accepted;
     for (JournalEntry& entry : entries) {
         const auto difference = std::exchange(entry.difference, JournalEntry::Difference::none);
         if (difference == JournalEntry::Difference::skipped) entry.may_be_skipped = true;
@@ -80,10 +83,13 @@ std::string encode_journal(const StepJournal& journal) {
     std::string entries;
     for (const JournalEntry& entry : journal.entries)
         if (entry.state != JournalEntry::State::not_started) detail::append_item(entries, encode_entry(entry));
-    return std::string(journal_tag) +
-           item_list({std::to_string(journal.attempt), journal.complete ? "1" : "0", journal.undoing ? "1" : "0",
-                      Codec<Items>::encode(journal.first_names), journal.stop_reason, std::string(), entries,
-                      std::to_string(journal.listed_by)});
+    const bool never_resumes = journal.undoing || journal.own_effect;
+    std::string bytes = std::string(journal_tag) +
+                        item_list({std::to_string(journal.attempt), journal.complete ? "1" : "0",
+                                   never_resumes ? "1" : "0", Codec<Items>::encode(journal.first_names),
+                                   journal.stop_reason, std::string(), entries, std::to_string(journal.listed_by)});
+    if (journal.own_effect) detail::append_item(bytes, journal.undoing ? own_effect_and_undoing : only_own_effect);
+    return bytes;
 }
 
 std::optional<StepJournal> decode_journal(std::string_view bytes) {
@@ -101,6 +107,9 @@ std::optional<StepJournal> decode_journal(std::string_view bytes) {
         journal.entries.push_back(*std::move(entry));
     }
     if (list.has_more()) journal.listed_by = list.number<std::uint64_t>();
+    const std::string_view effect = list.has_more() ? list.next() : std::string_view();
+    journal.own_effect = effect == only_own_effect || effect == own_effect_and_undoing;
+    if (effect == only_own_effect) journal.undoing = false;
     return list.ok() ? std::optional(std::move(journal)) : std::nullopt;
 }
 

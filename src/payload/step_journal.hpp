@@ -48,10 +48,16 @@ struct StepJournal {
     std::string stop_reason = {};               ///< why the last attempt was stopped; it names no item
     std::vector<JournalEntry> entries = {};
     std::uint64_t listed_by = 0;  ///< the version of an attempt that may have written a standing entry
+    /// The request may have had an effect outside its steps, so no attempt continues it. It is also stored as
+    /// `undoing`, which has that meaning for readers that do not know it.
+    bool own_effect = false;
 
     /// Lets the next attempt differ as the last one did. Returns false if there is nothing to accept.
     bool accept_difference();
 };
+
+inline constexpr std::string_view own_effect_reason =
+    "it has had an effect outside its steps, which a retry would repeat";
 
 /// A binding adds this header to a value that reports a failure in other ways than by its status.
 inline constexpr std::string_view returned_failure_header = "Nebis-Returned-Failure";

@@ -84,7 +84,7 @@ RequestEnding judge_exit(const RequestFacts& request, StepList steps, const Exit
     if (wants_to_end || (needs_operator && !has_open_step(steps))) ending.obstacle = obstacle;
     const bool callback_waits =
         request.abandoned && ((!request.acted && !wants_to_end) || request.callback_undoes || !request.may_resume);
-    ending.kind = has_effects || callback_waits ? unfinished : free_key;
+    ending.kind = has_effects || callback_waits || request.own_effect ? unfinished : free_key;
     return ending;
 }
 

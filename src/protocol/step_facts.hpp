@@ -88,6 +88,7 @@ struct RequestFacts {
     bool undoing = false;          ///< the callback for abandoned requests has started to undo it
     bool callback_undoes = false;  ///< that callback is calling the steps, or ending the request
     bool fails = false;            ///< its handler has ended with an exception, or with a value that reports a failure
+    bool own_effect = false;       ///< its handler may have had an effect outside the steps
 };
 
 }  // namespace nebis::protocol

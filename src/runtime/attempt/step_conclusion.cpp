@@ -126,6 +126,7 @@ StepRun::Conclusion StepRun::conclude(const std::exception_ptr& thrown, bool ret
                                          : Conclusion{classify_without_record(thrown)};
     const RecordStatus status = conclusion.result.status;
     if (!is_terminal(status)) {
+        if (journal_.own_effect) journal_.stop_reason = payload::own_effect_reason;
         const auto last = std::ranges::max_element(called_, {}, &Called::changed_at);
         if (last != called_.end() && last->ending.value_missing && journal_.stop_reason.empty())
             journal_.stop_reason = missing_value_of(static_cast<std::size_t>(last - called_.begin()));

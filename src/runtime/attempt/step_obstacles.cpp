@@ -83,7 +83,8 @@ protocol::RequestFacts StepRun::request_facts() const {
             .abandoned = tracking_.abandoned,
             .may_resume = tracking_.may_resume,
             .undoing = journal_.undoing,
-            .callback_undoes = callback_undoes_};
+            .callback_undoes = callback_undoes_,
+            .own_effect = journal_.own_effect};
 }
 
 // ---- obstacles

@@ -235,6 +235,23 @@ void StepRun::interrupt() {
     interrupted_ = true;
 }
 
+// ---- an effect of the handler itself
+
+Result<void> StepRun::mark_own_effect() {
+    {
+        const std::lock_guard lock(mutex_);
+        if (closed_) return Error(ErrorKind::unavailable, "the request's attempt is over");
+        journal_.own_effect = true;
+        must_write_ = must_write_ || has_record();
+    }
+    return write_journal();
+}
+
+void StepRun::set_own_effect(bool may_have_happened) {
+    const std::lock_guard lock(mutex_);
+    journal_.own_effect = may_have_happened;
+}
+
 // ---- the callback for an abandoned request
 
 std::vector<std::pair<StepRun::Entry, StepRun::Found>> StepRun::earlier_steps() const {

@@ -137,6 +137,13 @@ public:
     /// A step's result has not reached the handler.
     void interrupt();
 
+    // ---- an effect of the handler itself, which a retry would repeat
+
+    /// Call it before such an effect, which may follow only if it succeeds. It blocks.
+    Result<void> mark_own_effect();
+    /// The next write of the journal stores it.
+    void set_own_effect(bool may_have_happened);
+
     // ---- the callback for an abandoned request
 
     std::vector<std::pair<Entry, Found>> earlier_steps() const;

@@ -42,6 +42,7 @@ Result<std::string> ask_about_abandoned(EngineContext& engine, const OperationSt
     auto saved =
         payload::decode_saved_request(payload::split_snapshot(record, payload::read_details(record).steps).saved);
     if (!saved) return std::string("undecided");  // code without the callback has left it
+    if (payload::read_journal(record).own_effect) return std::string("undecided");
 
     Request request = std::move(saved->request);
     request.saved = std::make_shared<const SavedCall>(SavedCall{*std::move(saved), std::move(record)});

@@ -41,9 +41,10 @@ RequestProgress progress_of(const Record& record, const payload::StoredSteps& st
         step->started = true;
     }
     const auto mark = payload::StepMark::read(record.outcome_ref);
-    progress.stopped = record.status == RecordStatus::unknown && mark && mark->kind == payload::StepMark::Kind::stopped;
+    const bool is_marked = mark && mark->kind == payload::StepMark::Kind::stopped;
+    progress.stopped = record.status == RecordStatus::unknown && (is_marked || journal.own_effect);
     if (progress.stopped) {
-        progress.stop_reason = journal.stop_reason;
+        progress.stop_reason = journal.own_effect ? std::string(payload::own_effect_reason) : journal.stop_reason;
         for (const payload::JournalEntry& entry : journal.entries)
             if (entry.is_refused_undo)
                 progress.refused_undos.push_back(

@@ -603,12 +603,17 @@ typedef enum nebis_step_report {
     NEBIS_STEP_WROTE_NOTHING = 0,  ///< the step's value is stored, but it alone does not keep a failed request open
     NEBIS_STEP_UNREADABLE = 1,     ///< you cannot use its replayed result; the request stops until that is corrected
     NEBIS_STEP_INTERRUPTED = 2,    ///< a step's result did not reach your handler; only a retry continues the request
-    NEBIS_STEP_NEEDS_NO_VALUE =
-        3  ///< the step returns nothing, so a replay with `not_stored` does not stop the request
+    /// The step returns nothing, so a replay with `not_stored` does not stop the request.
+    NEBIS_STEP_NEEDS_NO_VALUE = 3,
+    /// Your handler is about to have an effect outside its steps. Unless the request then ends, it is stopped, also
+    /// after a crash. If this fails, do not start the effect. It blocks.
+    NEBIS_REQUEST_BEFORE_EFFECT = 4,
+    NEBIS_REQUEST_HAD_EFFECT = 5,    ///< the same afterwards; it does not block, and may not survive a crash
+    NEBIS_REQUEST_HAD_NO_EFFECT = 6  ///< no effect that you have reported has happened
 } nebis_step_report;
 
-/// Tells a running request about one of its steps. NEBIS_STEP_INTERRUPTED also takes a `step_id` of 0. Several threads
-/// may call it at once.
+/// Tells a running request about one of its steps. NEBIS_STEP_INTERRUPTED and the reports about the request itself
+/// also take a `step_id` of 0. Several threads may call it at once.
 nebis_status nebis_report_step(const nebis_call* request, uint32_t step_id, nebis_step_report report);
 
 /// Zero if none of a running request's steps can have had an effect, in this attempt or an earlier

@@ -97,7 +97,9 @@ bool ResumePart::is_unfinished(const Record& record, StoreMillis now) const {
     if (stored.run.empty() || (resumed() && stored.run != own.run)) return false;
     if (!is_for_sender(*ctx_.engine, *ctx_.operation, *ctx_.request, {200, stored.binding, {}, false})) return false;
 
-    if (payload::read_journal(record).complete) return true;
+    const payload::StepJournal journal = payload::read_journal(record);
+    if (journal.own_effect) return false;
+    if (journal.complete) return true;
     // A step that is gone may have been renamed. Without a journal, it would run again under its new name.
     const auto is_declared = [&](const std::string& name) { return std::ranges::count(own.names, name) > 0; };
     return time_kept(record, stored, now).count() > 0 && std::ranges::all_of(stored.names, is_declared);
