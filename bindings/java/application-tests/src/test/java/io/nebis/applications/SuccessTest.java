@@ -193,8 +193,10 @@ class SuccessTest {
     }
 
     @Test
-    void aValueThatTheExpressionCannotJudgeIsFinal() {
-        assertReplays(send("/plain", () -> "no envelope"), send("/plain", this::pay));
+    void aValueThatTheExpressionCannotJudgeIsFinalOnlyAfterAWrite() {
+        send("/plain", () -> "no envelope");
+        assertReplays(send("/plain", () -> "no envelope " + pay()), send("/plain", this::pay));
+        assertThat(List.of(RUNS.get(), rows())).containsExactly(2, 1);
     }
 
     @ParameterizedTest

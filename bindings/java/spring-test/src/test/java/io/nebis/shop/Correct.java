@@ -48,7 +48,7 @@ public class Correct {
     @Idempotent(bizType = "audited", effects = "database", keyFromHeader = Shop.KEY)
     public void audited(@RequestParam String order) {
         IdempotentContext.current().withoutEffect(() -> services.audit(order));
-        partners.send("quote", order);
+        IdempotentContext.current().withoutEffect(() -> partners.send("quote", order));
         services.save(order);
     }
 

@@ -2,6 +2,7 @@
 package io.nebis.shop;
 
 import io.nebis.spring.Idempotent;
+import io.nebis.spring.IdempotentContext;
 import io.nebis.spring.NotExecutedException;
 import io.nebis.spring.RejectedException;
 import org.springframework.beans.factory.annotation.Autowired;
@@ -27,7 +28,30 @@ public class Mistaken {
     public void bankInTransaction(@RequestParam String order,
             @RequestParam(defaultValue = "RestClient") String client) {
         services.save(order);
+        IdempotentContext.current().withoutEffect(() -> partners.send(client, "charge", order, "-"));
+    }
+
+    @PostMapping("/seenCharge")
+    @Transactional
+    @Idempotent(bizType = "seenCharge", effects = "database", keyFromHeader = Shop.KEY)
+    public void seenCharge(@RequestParam String order, @RequestParam String client) {
+        services.save(order);
         partners.send(client, "charge", order, "-");
+    }
+
+    @PostMapping("/seenChargeAboveService")
+    @Idempotent(bizType = "seenChargeAboveService", effects = "database", keyFromHeader = Shop.KEY)
+    public void seenChargeAboveService(@RequestParam String order) {
+        partners.send("charge", order);
+        services.save(order);
+    }
+
+    @PostMapping("/seenBetweenSteps")
+    @Idempotent(bizType = "seenBetweenSteps", keyFromHeader = Shop.KEY, steps = {"reserve", "charge"})
+    public void seenBetweenSteps(@RequestParam String order) {
+        services.reserve(order);
+        points.grant(order);
+        services.charge(order);
     }
 
     @PostMapping("/mailInTransaction")
@@ -142,7 +166,7 @@ public class Mistaken {
     @Idempotent(bizType = "betweenSteps", keyFromHeader = Shop.KEY, steps = {"reserve", "charge"})
     public void betweenSteps(@RequestParam String order) {
         services.reserve(order);
-        points.grant(order);
+        IdempotentContext.current().withoutEffect(() -> points.grant(order));
         services.charge(order);
     }
 

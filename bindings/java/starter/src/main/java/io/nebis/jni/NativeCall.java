@@ -164,6 +164,11 @@ public final class NativeCall implements AutoCloseable {
         }
     }
 
+    /** Stores that a request with steps has an effect outside them. If that fails, the effect must not follow. */
+    public void markOwnEffect() {
+        runBlocking(() -> Native.reportStep(handle(), 0, StepReport.BEFORE_OWN_EFFECT.ordinal()));
+    }
+
     /** Returns false if none of a request's steps can have had an effect. */
     public boolean hasStepEffects() {
         return locked(() -> handle == 0 || Native.hasStepEffects(handle));

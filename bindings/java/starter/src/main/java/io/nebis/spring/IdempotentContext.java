@@ -3,6 +3,7 @@ package io.nebis.spring;
 
 import io.nebis.jni.Attempt;
 import io.nebis.spring.support.CurrentAttempt;
+import io.nebis.spring.support.EffectScope;
 import java.util.concurrent.Executor;
 
 /** The attempt that an {@link Idempotent} method is running. It may be passed to other threads. */
@@ -46,7 +47,8 @@ public interface IdempotentContext {
 
     /**
      * Says that this attempt had no effect, for a method that returns its failures. The caller gets the method's value
-     * or exception, nothing is stored, and a retry runs.
+     * or exception, nothing is stored, and a retry runs. The key is held instead if a write has committed, or if Nebis
+     * has seen an outside effect that the method does not declare.
      */
     default void markNotExecuted() { }
 
@@ -58,12 +60,13 @@ public interface IdempotentContext {
     default void markEffectStart() { }
 
     /**
-     * Runs work whose writes are no effect of this attempt, such as a log row, so that a retry may still run and write
-     * it again. That covers only what the work itself commits, as with {@code REQUIRES_NEW} or without a transaction.
-     * What it writes in a transaction that stays open still counts. A Mono uses {@code IdempotentMonos.withoutEffect}.
+     * Runs work whose writes and HTTP calls are no effect of this attempt, such as a log row or a notice, so that a
+     * retry may still run and repeat them. That covers only what the work itself commits, as with {@code REQUIRES_NEW}
+     * or without a transaction. What it writes in a transaction that stays open still counts. So do a nested "external"
+     * method, and a call with an idempotency key. A Mono uses {@code IdempotentMonos.withoutEffect}.
      */
     default void withoutEffect(Runnable work) {
-        work.run();
+        EffectScope.withoutEffect(work);
     }
 
     /**

@@ -9,7 +9,7 @@ public final class IdempotentMonos {
     private IdempotentMonos() { }
 
     /**
-     * Returns a Mono whose writes are no effect of the protected method that subscribes to it, as
+     * Returns a Mono whose writes and HTTP calls are no effect of the protected method that subscribes to it, as
      * {@link IdempotentContext#withoutEffect} describes.
      */
     public static <T> Mono<T> withoutEffect(Mono<T> work) {

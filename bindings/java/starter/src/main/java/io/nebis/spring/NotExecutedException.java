@@ -3,7 +3,10 @@ package io.nebis.spring;
 
 import io.nebis.spring.annotation.Nullable;
 
-/** Throw it from an {@link Idempotent} method that certainly had no effect. The key may run again. */
+/**
+ * Throw it from an {@link Idempotent} method that certainly had no effect. The key may run again, within the limits of
+ * {@link IdempotentContext#markNotExecuted}.
+ */
 public class NotExecutedException extends IdempotentException {
     private static final long serialVersionUID = 1L;
 

@@ -282,24 +282,24 @@ abstract class InsideCases {
     void anExceptionThatCommitsIsReplayedUnlessItIsRetryable() {
         failNextRun(new IOException("try again"));
         assertThatThrownBy(this::send).hasMessage("try again");
-        assertStored(1, Status.FAIL);
+        assertThat(rows()).isZero();
         failNextRun(new ParseException("half done", 7));
         assertThatThrownBy(this::send).hasMessage("half done");
         assertThatThrownBy(() -> second.send(key, 1)).hasMessage("half done");
-        assertStored(2, Status.SUCCESS);
+        assertStored(1, Status.SUCCESS);
     }
 
     @Test
     void retryAdviceClaimsInEachTransaction() throws Exception {
         Transfers.NEXT_ADVICE.set(call -> {
-            for (Exception failure : List.of(new IllegalStateException("rolls back"), new IOException("commits"))) {
+            for (Exception failure : List.of(new IllegalStateException("rolls back"), new IOException("retryable"))) {
                 failNextRun(failure);
                 assertThatThrownBy(((ProxyMethodInvocation) call).invocableClone()::proceed).isSameAs(failure);
             }
             return call.proceed();
         });
         assertThat(send()).isEqualTo(second.send(key, 1));
-        assertStored(2, Status.SUCCESS);
+        assertStored(1, Status.SUCCESS);
     }
 
     @Test

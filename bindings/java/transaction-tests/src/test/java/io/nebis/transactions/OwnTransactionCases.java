@@ -166,10 +166,10 @@ abstract class OwnTransactionCases extends Fixture {
     }
 
     @Test
-    void aRetryableExceptionThatCommitsAllowsARetry() throws Exception {
+    void aRetryableCheckedExceptionRollsBack() throws Exception {
         throwOnNextRun(new IOException("try again"));
         assertThatThrownBy(() -> payments.required(key)).isInstanceOf(IOException.class);
-        assertStored(1, Status.FAIL);
+        assertStored(0, Status.FAIL);
         assertThat(payments.required(key)).startsWith("receipt");
     }
 

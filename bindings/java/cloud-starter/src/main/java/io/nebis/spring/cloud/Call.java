@@ -2,7 +2,6 @@
 package io.nebis.spring.cloud;
 
 import io.nebis.spring.OutcomeUnknownException;
-import io.nebis.spring.support.CallingAttempt;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -51,8 +50,8 @@ final class Call {
         requestId = Objects.requireNonNullElseGet(headers.apply(REQUEST_ID),
                 () -> incomingId != null && VALID_REQUEST_ID.matcher(incomingId).matches()
                         ? incomingId : UUID.randomUUID().toString());
-        if (hasEffect && origin.context() instanceof CallingAttempt attempt) {
-            attempt.beforeKeyedCall("the service " + destination.service() + " with " + destination.method());
+        if (hasEffect && origin.calling() != null) {
+            origin.calling().beforeKeyedCall(describe());
         }
     }
 
@@ -125,6 +124,9 @@ final class Call {
         if (!ended && failed && key != null) {
             key.release().run();
         }
+        if (!ended && !failed && key != null && origin.calling() != null && origin.context().isWindowed()) {
+            origin.calling().calledWithNewKey(describe());
+        }
         ended = true;
     }
 
@@ -139,6 +141,10 @@ final class Call {
      */
     private String inPlaceOf(String relayed) {
         return key.first() && origin.keys().hasKey(unquoted(relayed)) ? relayed : "\"" + key.value() + "\"";
+    }
+
+    private String describe() {
+        return "the service " + destination.service() + " with " + destination.method();
     }
 
     private static String unquoted(String value) {

@@ -1,15 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.cloud;
 
+import io.nebis.spring.calls.ChangingCalls;
 import java.time.Duration;
-import java.util.Set;
 
 /** Where an application sends a request, before a load balancer picks an instance. The path includes the query. */
 record Destination(String application, String service, String method, String path, Duration maxWait) {
-    private static final Set<String> SAFE_METHODS = Set.of("GET", "HEAD", "OPTIONS", "TRACE");
-
     boolean needsKey() {
-        return !SAFE_METHODS.contains(method);
+        return !ChangingCalls.isSafe(method);
     }
 
     /** Leaves out the path, which may hold a secret or a key. */

@@ -6,6 +6,7 @@ import feign.Client;
 import feign.InvocationHandlerFactory;
 import feign.Request;
 import feign.Response;
+import io.nebis.spring.calls.ChangingCalls;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -32,7 +33,7 @@ public final class FeignCapability implements Capability {
 
     @Override
     public Client enrich(Client client) {
-        return services.isEmpty() ? client : (request, options) -> execute(client, request, options);
+        return (request, options) -> execute(client, request, options);
     }
 
     /**
@@ -72,6 +73,7 @@ public final class FeignCapability implements Capability {
         String name = template == null || template.feignTarget() == null ? null : template.feignTarget().name();
         Destination destination = services.find(name, request.httpMethod().name(), request.url());
         if (destination == null) {
+            ChangingCalls.before(request.httpMethod().name(), "a Feign client", request.headers()::containsKey);
             return client.execute(request, options);
         }
         Map<String, Collection<String>> headers = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);

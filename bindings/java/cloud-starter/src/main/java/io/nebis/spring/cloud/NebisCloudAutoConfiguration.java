@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.cloud;
 
+import io.nebis.spring.calls.CallsConfiguration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.config.BeanPostProcessor;
@@ -12,18 +13,20 @@ import org.springframework.core.env.Environment;
 import org.springframework.web.server.WebFilter;
 
 /** Protects the application's HTTP clients. It uses post-processors because Boot 4 moved the customizer types. */
-@AutoConfiguration
+@AutoConfiguration(before = CallsConfiguration.class)
 public class NebisCloudAutoConfiguration {
     private static final Logger LOG = LoggerFactory.getLogger(NebisCloudAutoConfiguration.class);
 
-    @Bean
+    @Bean(CallsConfiguration.CLOUD_STARTER)
     static BeanPostProcessor nebisRestPostProcessor(Environment environment) {
         Services services = new Services(environment);
         if (services.isEmpty()) {
             LOG.warn("No outgoing call gets an idempotency key. List the called services in nebis.clients.services.");
-        } else if (!environment.containsProperty("spring.application.name")) {
-            LOG.warn("Applications with the same operation and key send the same idempotency keys. "
-                    + "Set spring.application.name to separate them.");
+        } else if (!environment.containsProperty("spring.application.name")
+                && environment.getProperty("nebis.idempotent.enabled", Boolean.class, true)) {
+            throw new IllegalStateException("nebis.clients.services needs spring.application.name, because two "
+                    + "applications without a name would send the same idempotency keys. Set it. If this application "
+                    + "has already sent keys without a name, write `spring.application.name=`, which keeps them.");
         }
         return new RestPostProcessor(services);
     }

@@ -2,6 +2,8 @@
 package io.nebis.spring.cloud;
 
 import io.nebis.spring.IdempotentContext;
+import io.nebis.spring.support.CallingAttempt;
+import io.nebis.spring.support.EffectScope;
 import io.nebis.spring.web.CurrentRequest;
 import java.util.ArrayList;
 import java.util.List;
@@ -12,9 +14,11 @@ import java.util.function.UnaryOperator;
  *
  * @param keys null if each call has its own random key
  * @param context the attempt to which the keys belong
+ * @param calling what is told of each call, or null
  * @param ordered whether the calls have the same order in every attempt
  */
-record Origin(KeySequence keys, IdempotentContext context, Incoming incoming, boolean ordered) {
+record Origin(KeySequence keys, IdempotentContext context, CallingAttempt calling, Incoming incoming,
+        boolean ordered) {
     private static final ThreadLocal<Carried> CARRIED = new ThreadLocal<>();
 
     /** The headers of the request that is being served. Each is null if the request lacks it. */
@@ -42,15 +46,21 @@ record Origin(KeySequence keys, IdempotentContext context, Incoming incoming, bo
         if (carried != null && carried.within() == context && carried.origin().keys() != null) {
             return carried.origin();
         }
-        return of(context, carried != null ? carried.origin().incoming() : Incoming.of(Origin::incomingHeader), true);
+        Incoming incoming = carried != null ? carried.origin().incoming() : Incoming.of(Origin::incomingHeader);
+        if (EffectScope.current() instanceof EffectScope.Task task) {
+            IdempotentContext submitter = task.context() instanceof IdempotentContext running ? running : context;
+            return new Origin(KeySequence.of(submitter), submitter, task, incoming, false);
+        }
+        return of(context, incoming, true);
     }
 
     static Origin of(IdempotentContext context, Incoming incoming, boolean ordered) {
-        return new Origin(KeySequence.of(context), context, incoming, ordered);
+        return new Origin(KeySequence.of(context), context,
+                context instanceof CallingAttempt attempt ? attempt : null, incoming, ordered);
     }
 
     Origin forOtherThreads() {
-        return new Origin(keys.isDerived() ? keys : null, context, incoming, false);
+        return new Origin(keys.isDerived() ? keys : null, context, calling, incoming, false);
     }
 
     /** Makes this the thread's origin, and returns the action that restores the previous one. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.cloud;
 
+import io.nebis.spring.IdempotentCalls;
 import java.util.concurrent.Executor;
 
 /** Controls the keys of the calls that an {@code @Idempotent} method makes to other services. */
@@ -12,14 +13,14 @@ public final class OutgoingCalls {
     public static final String NAME = "Nebis-Call-Name";
 
     /**
-     * The request header that marks a call as a read, such as a search with POST. Any value will do. The call gets no
-     * key, and does not count as an effect of its method. The named service does not receive the header.
+     * The same as {@link IdempotentCalls#READ}. Such a call gets no key, and the named service does not receive the
+     * header.
      */
-    public static final String READ = "Nebis-Call-Read";
+    public static final String READ = IdempotentCalls.READ;
 
     private OutgoingCalls() { }
 
-    /** Returns a task whose calls belong to the current method on any thread. It serves as a {@code TaskDecorator}. */
+    /** Returns a task whose calls belong to the current method on any thread. Spring's executors need no such help. */
     public static Runnable propagate(Runnable task) {
         return within(Origin.current().forOtherThreads(), task);
     }

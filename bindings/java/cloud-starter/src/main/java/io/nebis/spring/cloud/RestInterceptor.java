@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.cloud;
 
+import io.nebis.spring.calls.ChangingCalls;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -80,6 +81,7 @@ final class RestInterceptor implements ClientHttpRequestInterceptor, Ordered {
             throws IOException {
         Destination destination = services.find(null, request.getMethod().name(), request.getURI().toString());
         if (destination == null) {
+            ChangingCalls.before(request);
             return execution.execute(request, body);
         }
         WithKey resent = RESENDING.get();

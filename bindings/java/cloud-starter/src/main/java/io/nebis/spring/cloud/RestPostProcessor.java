@@ -27,9 +27,6 @@ final class RestPostProcessor implements BeanPostProcessor {
 
     @Override
     public Object postProcessBeforeInitialization(Object bean, String name) {
-        if (services.isEmpty()) {
-            return bean;
-        }
         if (bean instanceof RestTemplate template) {
             List<ClientHttpRequestInterceptor> interceptors = new ArrayList<>(template.getInterceptors());
             putFirst(interceptors);

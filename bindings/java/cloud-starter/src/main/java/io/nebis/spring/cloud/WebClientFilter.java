@@ -3,6 +3,7 @@ package io.nebis.spring.cloud;
 
 import io.nebis.spring.IdempotentContext;
 import io.nebis.spring.OutcomeUnknownException;
+import io.nebis.spring.calls.WebClientWatcher;
 import java.time.Duration;
 import java.util.stream.Stream;
 import org.springframework.core.io.buffer.DataBufferLimitException;
@@ -31,7 +32,7 @@ final class WebClientFilter implements ExchangeFilterFunction {
     public Mono<ClientResponse> filter(ClientRequest request, ExchangeFunction next) {
         Destination destination = services.find(null, request.method().name(), request.url().toString());
         if (destination == null) {
-            return next.exchange(request);
+            return WebClientWatcher.exchange(request, next);
         }
         return Mono.deferContextual(context -> {
             Call call = new Call(destination, origin(request, context), request.headers()::getFirst);
@@ -59,7 +60,7 @@ final class WebClientFilter implements ExchangeFilterFunction {
                 .map(attempt -> Origin.of(attempt, incoming, false)).stream();
         Origin found = Stream.concat(enclosing, Stream.of(assembled, subscribed))
                 .filter(origin -> origin.keys().isDerived()).findFirst().orElse(assembled);
-        return new Origin(found.keys(), found.context(), incoming, false);
+        return new Origin(found.keys(), found.context(), found.calling(), incoming, false);
     }
 
     /** A round that ends empty has waited, and is repeated. */

@@ -14,9 +14,6 @@ final class WebClientPostProcessor implements BeanPostProcessor {
 
     @Override
     public Object postProcessBeforeInitialization(Object bean, String name) {
-        if (services.isEmpty()) {
-            return bean;
-        }
         if (bean instanceof WebClient.Builder builder) {
             protect(builder);
         } else if (bean instanceof WebClient client && "DefaultWebClient".equals(bean.getClass().getSimpleName())) {

@@ -6,8 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import feign.Feign;
-import feign.RequestLine;
-import feign.Target;
 import io.nebis.jni.Attempt;
 import io.nebis.spring.IdempotentContext;
 import io.nebis.spring.NotExecutedException;
@@ -21,105 +19,28 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.springframework.boot.SpringApplication;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.boot.web.client.RestTemplateBuilder;
-import org.springframework.context.ConfigurableApplicationContext;
-import org.springframework.http.HttpHeaders;
 import org.springframework.http.MediaType;
-import org.springframework.http.ResponseEntity;
 import org.springframework.mock.env.MockEnvironment;
 import org.springframework.mock.http.server.reactive.MockServerHttpRequest;
-import org.springframework.mock.web.MockHttpServletRequest;
 import org.springframework.mock.web.server.MockServerWebExchange;
+import org.springframework.scheduling.concurrent.ThreadPoolTaskExecutor;
 import org.springframework.util.LinkedMultiValueMap;
 import org.springframework.web.client.RestClient;
-import org.springframework.web.client.RestTemplate;
-import org.springframework.web.context.request.RequestContextHolder;
-import org.springframework.web.context.request.ServletRequestAttributes;
 import org.springframework.web.reactive.function.client.WebClient;
 import org.springframework.web.server.WebFilter;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 import reactor.util.context.Context;
 
-class ClientsTest {
-    static Runnable work;
-
-    private static final String URL = "http://bank/pay";
-    private static final Map<String, String> READ = Map.of(OutgoingCalls.READ, "true");
-    private static ConfigurableApplicationContext bank;
-    private static ConfigurableApplicationContext shop;
-    private static String port;
-
-    private String order = UUID.randomUUID().toString();
-
-    enum Kind {
-        FEIGN, TEMPLATE, REST, WEB;
-
-        String pay(String body) {
-            return pay(body, Map.of());
-        }
-
-        String pay(String body, Map<String, String> own) {
-            Consumer<HttpHeaders> headers = all -> own.forEach(all::set);
-            return switch (this) {
-                case FEIGN -> shop.getBean(Shop.BankClient.class).pay(body, own);
-                case TEMPLATE -> shop.getBean(RestTemplate.class).postForObject(URL,
-                        ResponseEntity.ok().headers(headers).body(body), String.class);
-                case REST -> rest().post().uri(URL).headers(headers).body(body).retrieve().body(String.class);
-                case WEB -> web().post().uri(URL).headers(headers).bodyValue(body).retrieve().bodyToMono(String.class)
-                        .block();
-            };
-        }
-    }
-
-    interface PlainClient {
-        @RequestLine("POST /pay")
-        String pay();
-    }
-
-    private record Enclosing(Attempt attempt, boolean holdsLease, boolean isWindowed) implements IdempotentContext { }
-
-    @BeforeAll
-    static void start() {
-        bank = SpringApplication.run(Bank.class, "--server.address=127.0.0.1", "--server.port=0",
-                "--nebis.idempotent.enabled=false");
-        port = bank.getEnvironment().getProperty("local.server.port");
-        String instances = "--spring.cloud.discovery.client.simple.instances.bank";
-        shop = SpringApplication.run(Shop.class, "--spring.main.web-application-type=none",
-                "--nebis.clients.services=Bank,localhost:" + port, instances + "[0].uri=http://127.0.0.1:" + port,
-                instances + "[1].uri=http://localhost:" + port);
-    }
-
-    @AfterAll
-    static void stop() {
-        shop.close();
-        bank.close();
-    }
-
-    @BeforeEach
-    void reset() {
-        Bank.SEEN.clear();
-        Bank.SCRIPT.clear();
-    }
-
-    @AfterEach
-    void endRequest() {
-        Shop.relayedKey = null;
-        RequestContextHolder.resetRequestAttributes();
-    }
-
+class ClientsTest extends ClientsFixture {
     @ParameterizedTest
     @EnumSource
     @ExtendWith(OutputCaptureExtension.class)
@@ -146,6 +67,56 @@ class ClientsTest {
                     .hasMessageContaining(failure);
         }
         assertThat(Bank.keyPattern()).isEqualTo("aa");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aStepHasItsKeyOnSpringsExecutor(Kind client) {
+        Bank.answer(502, "{}");
+        ThreadPoolTaskExecutor executor = shop.getBean(ThreadPoolTaskExecutor.class);
+        work = () -> CompletableFuture.runAsync(() -> client.pay("tea"), executor).join();
+        for (String failure : List.of("502", "the INSERT failed")) {
+            assertThatThrownBy(() -> shop.getBean(Shop.Checkouts.class).order(order, false))
+                    .hasMessageContaining(failure);
+        }
+        work.run();
+        work.run();
+        assertThat(Bank.keyPattern()).as("the last two calls have no protected method").isEqualTo("aabc");
+    }
+
+    @Test
+    void aWindowIsHeldAfterACallThatItsRetryWouldSendWithANewKey() {
+        Bank.answer(402, "{}");
+        work = () -> catchThrowable(() -> Kind.REST.pay("tea"));
+        assertThatThrownBy(() -> orders().form(order)).hasMessage("try again");
+        assertThatThrownBy(() -> orders().form(order)).hasMessage("try again");
+        assertThatThrownBy(() -> orders().form(order)).hasFieldOrPropertyWithValue("problem", "outcome-unknown");
+        assertThat(Bank.keyPattern()).isEqualTo("ab");
+    }
+
+    @Test
+    void aCallToAServiceThatIsNotNamedIsStillAnEffect() {
+        String url = "http://127.0.0.1:" + port + "/pay";
+        for (Runnable call : List.<Runnable>of(
+                () -> shop.getBean(RestClient.class).post().uri(url).retrieve().toBodilessEntity(),
+                () -> shop.getBean(WebClient.class).post().uri(url).retrieve().toBodilessEntity().block(),
+                () -> Feign.builder().addCapability(shop.getBean(FeignCapability.class))
+                        .target(PlainClient.class, "http://127.0.0.1:" + port).pay())) {
+            String key = UUID.randomUUID().toString();
+            work = call;
+            assertThatThrownBy(() -> orders().marked(key)).hasMessage("the INSERT failed");
+            assertThatThrownBy(() -> orders().marked(key)).hasFieldOrPropertyWithValue("problem", "outcome-unknown");
+        }
+        assertThat(Bank.keyPattern()).isEqualTo("---");
+    }
+
+    @Test
+    void anApplicationThatDerivesKeysNeedsAName() {
+        MockEnvironment unnamed = new MockEnvironment().withProperty("nebis.clients.services", "bank");
+        assertThatThrownBy(() -> NebisCloudAutoConfiguration.nebisRestPostProcessor(unnamed))
+                .hasMessageContaining("spring.application.name=");
+        unnamed.setProperty("spring.application.name", "");
+        assertThat(NebisCloudAutoConfiguration.nebisRestPostProcessor(unnamed)).isNotNull();
     }
 
     @Test
@@ -448,39 +419,5 @@ class ClientsTest {
         assertThat(keys.named(to, "fee").value()).startsWith("0004130612cdfaac");
         assertThat(keys.next(to, "", true).value()).startsWith("31e13744ca8e72c1");
         assertThat(keys.next(to, body, false).value()).startsWith("82fb3aa51677f9b3");
-    }
-
-    private void attempt(Runnable calls) {
-        work = calls;
-        assertThatThrownBy(() -> shop.getBean(Shop.Orders.class).attempt(order)).hasMessage("try again");
-    }
-
-    private static Shop.Orders orders() {
-        return shop.getBean(Shop.Orders.class);
-    }
-
-    /** Serves a request with this key, which the clients' interceptors copy. */
-    private static void relay(String key) {
-        MockHttpServletRequest request = new MockHttpServletRequest();
-        request.addHeader(Call.KEY, key);
-        RequestContextHolder.setRequestAttributes(new ServletRequestAttributes(request));
-        Shop.relayedKey = key;
-    }
-
-    private static PlainClient feign(Feign.Builder builder) {
-        return builder.addCapability(shop.getBean(FeignCapability.class))
-                .target(new Target.HardCodedTarget<>(PlainClient.class, "bank", "http://127.0.0.1:" + port));
-    }
-
-    static Mono<String> payLater() {
-        return web().post().uri(URL).retrieve().bodyToMono(String.class);
-    }
-
-    private static RestClient rest() {
-        return shop.getBean(RestClient.Builder.class).build();
-    }
-
-    private static WebClient web() {
-        return shop.getBean(WebClient.Builder.class).build();
     }
 }

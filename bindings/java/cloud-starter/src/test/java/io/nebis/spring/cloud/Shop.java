@@ -48,24 +48,30 @@ class Shop {
         /** Fails after its calls, so that the key can run again. */
         @Idempotent(bizType = "order", effects = "external", keyExpression = "#p0")
         public void attempt(String key) {
-            ClientsTest.work.run();
+            ClientsFixture.work.run();
             throw new NotExecutedException("try again");
         }
 
         @Idempotent(bizType = "strict", effects = "database", keyExpression = "#p0")
         public void strict(String key) {
-            ClientsTest.work.run();
+            ClientsFixture.work.run();
+        }
+
+        @Idempotent(bizType = "form", effects = "external", window = "1h")
+        public void form(String key) {
+            ClientsFixture.work.run();
+            throw new NotExecutedException("try again");
         }
 
         @Idempotent(bizType = "marked", effects = "external", keyExpression = "#p0", marksEffectStart = true)
         public void marked(String key) {
-            ClientsTest.work.run();
+            ClientsFixture.work.run();
             throw new IllegalStateException("the INSERT failed");
         }
 
         @Idempotent(bizType = "later", effects = "external", keyExpression = "#p0")
         public Mono<Void> later(String key) {
-            return ClientsTest.payLater().then(ClientsTest.payLater()).then();
+            return ClientsFixture.payLater().then(ClientsFixture.payLater()).then();
         }
     }
 
@@ -90,19 +96,19 @@ class Shop {
     static class Charges {
         @IdempotentStep(value = "charge", effects = "external")
         public void charge() {
-            ClientsTest.work.run();
+            ClientsFixture.work.run();
             throw new NotExecutedException(IdempotentContext.current().attempt().key());
         }
 
         @IdempotentStep(value = "pay", effects = "external", settings = "on-unknown=retry")
         public void pay() {
-            ClientsTest.work.run();
+            ClientsFixture.work.run();
         }
 
         @IdempotentStep(value = "save", effects = "database")
         public void save(boolean pay) {
             if (pay) {
-                ClientsTest.work.run();
+                ClientsFixture.work.run();
             }
             throw new IllegalStateException("the INSERT failed");
         }

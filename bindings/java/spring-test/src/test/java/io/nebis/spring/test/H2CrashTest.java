@@ -22,6 +22,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -71,6 +72,18 @@ class H2CrashTest extends EffectMarkCases {
         CrashReport report = plan(path, counters).run();
         assertThat(scenarios(report, verdict)).as(report.toString()).contains(scenario);
         assertThat(report.toString()).startsWith("Crash test FAILED").contains(text);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', value = {"seenCharge?client=RestClient | charges",
+        "seenCharge?client=RestTemplate | charges", "seenCharge?client=WebClient | charges",
+        "seenChargeAboveService | charges", "seenBetweenSteps | points"})
+    void anUndeclaredEffectThatNebisSeesIsHeldAndNeverDoubled(String path, String counter) {
+        CrashReport report = plan(path, counter).run();
+        assertThat(scenarios(report, Verdict.DOUBLED)).as(report.toString()).isEmpty();
+        assertThat(scenarios(report, Verdict.OK)).contains("repeat");
+        assertThat(Stream.of(Verdict.OPERATOR, Verdict.STUCK).flatMap(verdict -> scenarios(report, verdict).stream()))
+                .as(report.toString()).contains("die after POST /charge");
     }
 
     @ParameterizedTest

@@ -49,4 +49,21 @@ interface AttemptContext extends IdempotentContext, StepCaller, CallingAttempt {
     default void markEffectStart() {
         results().outsideEffects().markStart();
     }
+
+    @Override
+    default void beforeCall(String destination) {
+        if (!results().outsideEffects().hasCommitted()) {
+            results().outsideEffects().beforeCall(destination);
+        }
+    }
+
+    @Override
+    default void beforeKeyedCall(String destination) {
+        results().outsideEffects().beforeKeyedCall(destination, false);
+    }
+
+    @Override
+    default void calledWithNewKey(String destination) {
+        results().outsideEffects().seen().addPast("the call to " + destination);
+    }
 }

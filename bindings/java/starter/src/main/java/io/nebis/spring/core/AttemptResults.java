@@ -9,10 +9,12 @@ import io.nebis.jni.NativeRules;
 import io.nebis.jni.Outcome;
 import io.nebis.jni.Response;
 import io.nebis.jni.Result;
+import io.nebis.jni.StepReport;
 import io.nebis.spring.IdempotentException;
 import io.nebis.spring.NotExecutedException;
 import io.nebis.spring.core.FailureClassifier.Choice;
 import io.nebis.spring.effects.DeclaredEffects;
+import io.nebis.spring.effects.Effects;
 import io.nebis.spring.effects.Progress;
 import io.nebis.spring.effects.WriteWatch;
 import io.nebis.spring.effects.Writes;
@@ -37,6 +39,7 @@ import io.nebis.spring.web.HttpValues;
 import io.nebis.spring.web.UnfinishedRequest;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -67,9 +70,13 @@ final class AttemptResults {
         this.method = method;
         this.invocation = invocation;
         writes = new AttemptWrites(method, method.contract().watchesWrites() ? watch : null);
-        outside = new OutsideEffects(method, writes, invocation.request());
+        outside = new OutsideEffects(method, call, writes, invocation.request());
         stepCall = invocation.stepCall();
         steps = method.steps().isEmpty() ? null : new CalledSteps();
+        if (steps != null && watch instanceof Effects effects) {
+            effects.leaveOutSteps();
+            effects.guardWrites(outside::markRecord);
+        }
     }
 
     /** {@code outer} is the attempt that calls the method, or null. Throws if its record cannot be marked. */
@@ -258,17 +265,18 @@ final class AttemptResults {
     boolean dependsOnWrites(AttemptEnd end) {
         Facts facts = end.facts();
         boolean isValueOfStep = facts.contract() == Contract.DATABASE_STEP && facts.keepsValue();
-        return !AttemptRules.isEvident(facts) && (AttemptRules.dependsOnWrites(facts) || isValueOfStep);
+        boolean mayBeResumed = steps != null && facts.exit().isFailure();
+        return !AttemptRules.isEvident(facts)
+                && (AttemptRules.dependsOnWrites(facts) || isValueOfStep || mayBeResumed);
     }
 
     /** Decides by what the attempt has written until now. */
     DecidedEnd decide(AttemptEnd end) {
         writes.resolve(dependsOnWrites(end));
-        DecidedEnd decided = encode(end, decideNow(end.facts()));
+        DecidedEnd decided = decideNow(end);
         if (decided.action() == Action.REPORT_COMMIT) {
             method.warnings().hidesFailure(thrown);
         }
-        outside.ended();
         keepsOwnFailure = decided.action() == Action.REPORT_COMMIT_TO_RETRIES;
         if (stepCall != null) {
             stepCall.recording(decided.result());
@@ -281,11 +289,46 @@ final class AttemptResults {
         return encode(end, AttemptRules.decide(end.facts(), known));
     }
 
-    /** Another thread may have started the effect since the method ended. */
-    private Decision decideNow(Facts facts) {
+    Result afterFailedCommit(Result rolledBack) {
+        String effect = method.mayHold() ? outside.seen().first() : null;
+        return effect == null ? rolledBack : naming(effect, rolledBack.with(Certainty.UNKNOWN));
+    }
+
+    /** Another thread may have started an effect since the method ended. */
+    private DecidedEnd decideNow(AttemptEnd end) {
+        Facts facts = end.facts();
         Decision decision = writes.decide(facts);
-        return AttemptRules.needsEffectRuledOut(facts, decision) && !outside.ruleOut()
-                ? writes.decide(facts.afterEffect()) : decision;
+        boolean retryMayRun = AttemptRules.letsRetryRun(facts, decision);
+        String effect = outside.seen().conclude(retryMayRun, writes.repeatable(), endlessTasks());
+        if (retryMayRun && effect != null) {
+            method.warnings().wouldRepeat(effect);
+            decision = writes.decide(facts.with(Circumstance.SEEN_EFFECT, true));
+        } else if (AttemptRules.needsEffectRuledOut(facts, decision) && !outside.ruleOut()) {
+            decision = writes.decide(facts.afterEffect());
+        }
+        if (steps != null) {
+            call.reportStep(0, effect != null && method.mayHold() ? StepReport.HAD_OWN_EFFECT
+                    : StepReport.HAD_NO_OWN_EFFECT);
+        }
+        outside.ended(steps == null ? decision.action() == Action.FREE
+                : retryMayRun && effect == null && facts.contract() == Contract.STEPS_WITHOUT_EFFECT);
+        DecidedEnd decided = encode(end, decision);
+        return decision.reason() != Reason.SEEN_EFFECT ? decided
+                : new DecidedEnd(decided.action(), naming(effect, decided.result()));
+    }
+
+    /** A task cannot end while it decides, and one that its executor has rejected never runs. */
+    private int endlessTasks() {
+        Throwable failure = thrown;
+        boolean wasRejected = failure != null
+                && Causes.of(failure).anyMatch(RejectedExecutionException.class::isInstance);
+        return (SubmittedTask.isRunningFor(outside) ? 1 : 0) + (wasRejected ? 1 : 0);
+    }
+
+    /** The text becomes the cause of the hold. A step's result also carries what its request has received. */
+    private Result naming(String effect, Result held) {
+        return stepCall != null ? held
+                : failed(held.certainty(), "a retry would repeat " + effect, held.exceptionTypes());
     }
 
     private AttemptEnd end(Exit exit, Choice choice, Result encoded) {

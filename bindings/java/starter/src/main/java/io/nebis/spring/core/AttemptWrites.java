@@ -38,6 +38,21 @@ final class AttemptWrites {
         }
     }
 
+    void beforeSeenEffect() {
+        if (watch != null) {
+            watch.beforeSeenEffect();
+        }
+    }
+
+    /** Describes the writes that a retry would repeat, or returns null. A request's steps have their own watches. */
+    String repeatable() {
+        Writes writes = watch == null ? Writes.NONE : watch.writes();
+        if (!method.steps().isEmpty()) {
+            return writes == Writes.NONE ? null : "a write outside its steps";
+        }
+        return writes == Writes.COMMITTED ? "a committed write" : null;
+    }
+
     /** Asks the record about a commit whose reply was lost and, if that matters, the databases about other doubts. */
     void resolve(boolean doubtsMatter) {
         if (watch != null && (doubtsMatter || progress() != Progress.NOT_DECLARED)) {

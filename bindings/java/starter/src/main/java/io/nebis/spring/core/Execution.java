@@ -52,6 +52,9 @@ public interface Execution {
     /** Describes an end that this circumstance decides alone. */
     AttemptEnd evident(Circumstance circumstance, Result encoded);
 
+    /** Returns this result of a commit that has failed with its record, or one that holds the key for a seen effect. */
+    Result afterFailedCommit(Result rolledBack);
+
     /** Returns whether a value may be final although the attempt has written nothing. */
     boolean maySucceed(Object value);
 

@@ -106,8 +106,8 @@ final class FailureExpression {
         }
     }
 
-    /** A value that the expression cannot judge is no failure, so it never runs again. */
-    boolean isFailure(Object value) {
+    /** {@code inDoubt} is the answer for a value that the expression cannot judge. A missing value is no failure. */
+    boolean isFailure(Object value, boolean inDoubt) {
         Object result = readsBody ? HttpValues.bodyOf(value) : value;
         StandardEvaluationContext context = new StandardEvaluationContext();
         context.setPropertyAccessors(shared.getPropertyAccessors());
@@ -122,9 +122,10 @@ final class FailureExpression {
             if (result != null && !warned.getAndSet(true)) {
                 LOG.warn("Operation '" + operation + "': the failure expression " + expression.getExpressionString()
                         + " cannot be evaluated on a " + result.getClass().getName() + " ("
-                        + e.getClass().getSimpleName() + "), so such a value is replayed as a success.");
+                        + e.getClass().getSimpleName() + "), so such a value counts as a "
+                        + (inDoubt ? "failure." : "success."));
             }
-            return false;
+            return inDoubt && HttpValues.bodyOf(value) != null;
         }
     }
 

@@ -99,7 +99,7 @@ public class IdempotentConfiguration {
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
     static ExecutorHook nebisExecutorHook(BeanFactory beans) {
-        return new ExecutorHook(List.of(beans.getBean(TaskCallers.class)::decorate));
+        return new ExecutorHook(List.of(beans.getBean(TaskCallers.class)::decorate, SubmittedTask::decorate));
     }
 
     @Bean

@@ -19,6 +19,7 @@ import io.nebis.spring.rules.AttemptRules;
 import io.nebis.spring.rules.Facts.Circumstance;
 import io.nebis.spring.rules.Facts.TransactionEnd;
 import io.nebis.spring.steps.StepCall;
+import io.nebis.spring.support.EffectScope;
 import io.nebis.spring.support.ReactiveAttempt;
 import io.nebis.spring.web.ControllerExchange;
 import java.util.Optional;
@@ -106,12 +107,8 @@ final class MonoAttempt implements AttemptContext, ReactiveAttempt {
 
     @Override
     public Context withoutEffect(Context context) {
-        return context.put(ReactiveEffects.class, context.getOrDefault(ReactiveEffects.class, effects).withoutEffect());
-    }
-
-    @Override
-    public void beforeKeyedCall(String destination) {
-        results.outsideEffects().beforeKeyedCall(destination);
+        return context.put(ReactiveEffects.class, context.getOrDefault(ReactiveEffects.class, effects).withoutEffect())
+                .put(EffectScope.class, this);
     }
 
     private Mono<Object> proceed() {

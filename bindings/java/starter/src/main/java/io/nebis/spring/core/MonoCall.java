@@ -48,7 +48,7 @@ final class MonoCall {
         if (!Schedulers.isInNonBlockingThread() && onThread == ReactiveCaller.NONE) {
             assembled.buildNow();
         }
-        if (CurrentAttempt.get() instanceof Execution blocking) {
+        if (CurrentAttempt.get() instanceof Execution blocking && !method.isStep()) {
             // Its watch does not follow a Mono to other threads.
             blocking.effects().ifPresent(Effects::beforeLosingSight);
         }

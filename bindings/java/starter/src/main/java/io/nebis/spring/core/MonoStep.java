@@ -2,6 +2,7 @@
 package io.nebis.spring.core;
 
 import io.nebis.spring.IdempotentContext;
+import io.nebis.spring.effects.ReactiveEffects;
 import io.nebis.spring.steps.ParallelSteps;
 import io.nebis.spring.steps.StepCall;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -20,7 +21,8 @@ final class MonoStep {
             StepCall call = invocation.stepCall();
             Mono<Object> result = Mono.defer(() -> {
                 call.starting();
-                return ((Mono<?>) MonoCall.of(invocation.owner(), invocation)).cast(Object.class);
+                return ((Mono<?>) MonoCall.of(invocation.owner(), invocation)).cast(Object.class)
+                        .contextWrite(ReactiveEffects::forStep);
             }).doOnSuccess(value -> call.returned()).doOnError(call::threw);
             return invocation.owner().step().orElseThrow().isIndependent() ? inParallel(result, call)
                     : onEarlyCancel(result, call::interrupt);

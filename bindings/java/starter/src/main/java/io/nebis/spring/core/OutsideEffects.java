@@ -1,53 +1,108 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
-import io.nebis.spring.IdempotentContext;
+import io.nebis.jni.NativeCall;
+import io.nebis.jni.NativeException;
 import io.nebis.spring.checks.StartupChecks;
 import io.nebis.spring.effects.DeclaredEffects;
+import io.nebis.spring.effects.GlobalWrites;
 import io.nebis.spring.effects.Progress;
+import io.nebis.spring.effects.SeenEffects;
 import io.nebis.spring.support.AttemptsBeforeEffect;
-import io.nebis.spring.support.CallingAttempt;
+import io.nebis.spring.support.EffectScope;
 import io.nebis.spring.web.CurrentRequest;
 import io.nebis.spring.web.InboundRequest;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 
-/** What one attempt has done outside its databases, as far as it has said. It also counts for the calling attempt. */
-final class OutsideEffects implements CallingAttempt, AttemptsBeforeEffect.Attempt {
+/**
+ * What one attempt does beside the writes of its own thread. Each such effect also counts for the calling attempts.
+ *
+ * <p>An "external" method declares its outside effects, so for it they only mark the start. For a "database" method
+ * and a request with steps, they are {@link SeenEffects}, which no retry may repeat.
+ */
+final class OutsideEffects implements AttemptsBeforeEffect.Attempt {
     private static final Log LOG = LogFactory.getLog(OutsideEffects.class);
 
     private enum Start { PENDING, STARTED, RULED_OUT }
 
     private final ProtectedMethod method;
+    private final NativeCall call;
     private final AttemptWrites writes;
+    private final SeenEffects seen;
     private final AtomicReference<Start> start;
     /** Identifies the request of a method with {@code marksEffectStart}, or is null. */
     private final Object request;
-    private volatile Object caller;
+    /** The attempts whose seen effects include this one's. */
+    private final Set<OutsideEffects> told = ConcurrentHashMap.newKeySet(0);
+    /** Null for a step too, because its request has told the callers, and may repeat the call. */
+    private volatile OutsideEffects caller;
+    private volatile boolean runsInCallersTask;
+    private volatile boolean hasCommitted;
+    private volatile boolean hasMarkedJournal;
 
-    OutsideEffects(ProtectedMethod method, AttemptWrites writes, InboundRequest inbound) {
+    OutsideEffects(ProtectedMethod method, NativeCall call, AttemptWrites writes, InboundRequest inbound) {
         request = method.annotation().marksEffectStart() ? inbound.notes() : null;
         this.writes = writes;
         this.method = method;
+        this.call = call;
+        seen = new SeenEffects(method.name());
         start = new AtomicReference<>(method.annotation().marksEffectStart() ? Start.PENDING : Start.STARTED);
     }
 
-    /** The method starts. {@code outer} is the attempt of the protected method that calls it, or null. */
+    /** Takes what {@link EffectScope#current} returns, or the context of a Mono. Returns null for anything else. */
+    static OutsideEffects of(Object scope) {
+        return scope instanceof AttemptContext attempt ? attempt.results().outsideEffects()
+                : scope instanceof SubmittedTask task ? task.submitter() : null;
+    }
+
+    /** The method starts. {@code outer} is the attempt or the task that calls it, or null. */
     void enteredFrom(Object outer) {
-        caller = outer;
-        if (method.effects() != DeclaredEffects.DATABASE && !isBeforeEffect()) {
-            markStart();
-        } else if (isBeforeEffect()) {
+        caller = method.isStep() ? null : of(outer);
+        runsInCallersTask = outer instanceof SubmittedTask;
+        hasCommitted = false;
+        seen.reopen();
+        if (isBeforeEffect()) {
             AttemptsBeforeEffect.add(this);
+        } else if (method.effects() != DeclaredEffects.DATABASE) {
+            List<OutsideEffects> attempts = affected(false);
+            start(ofMethod(), hasSteps() ? attempts.subList(1, attempts.size()) : attempts);
         }
     }
 
     /** The attempt's result is decided. */
-    void ended() {
+    void ended(boolean hadNoEffect) {
         if (method.annotation().marksEffectStart()) {
             AttemptsBeforeEffect.remove(this);
         }
+        if (hadNoEffect && method.effects() != DeclaredEffects.DATABASE) {
+            told.stream().filter(attempt -> attempt != this && told.remove(attempt))
+                    .forEach(attempt -> attempt.seen.withdraw());
+        }
+    }
+
+    SeenEffects seen() {
+        return seen;
+    }
+
+    /** The method's own transaction has committed. No retry of this method repeats what follows. */
+    void committed() {
+        hasCommitted = true;
+    }
+
+    boolean hasCommitted() {
+        return hasCommitted;
+    }
+
+    /** Returns whether the request is complete, or the attempt has ended with a result that stands. */
+    boolean isFinished() {
+        boolean isComplete = writes.progress() != Progress.NOT_DECLARED && writes.progress() != Progress.INCOMPLETE;
+        return isComplete || call.closed().isDone() && !seen.isFreed();
     }
 
     @Override
@@ -70,21 +125,8 @@ final class OutsideEffects implements CallingAttempt, AttemptsBeforeEffect.Attem
         }
     }
 
-    /** The effect counts as started only once all records have their marks, so a mark that fails frees the key. */
     void markStart() {
-        checkNotRuledOut(start.get());
-        writes.beforeOutsideEffect();
-        if (caller instanceof IdempotentContext outer) {
-            outer.markEffectStart();
-        }
-        checkNotRuledOut(start.compareAndExchange(Start.PENDING, Start.STARTED));
-    }
-
-    private void checkNotRuledOut(Start state) {
-        if (state == Start.RULED_OUT) {
-            throw new IllegalStateException("operation '" + method.name() + "' has failed and freed its key, so its "
-                    + "effect must not start. Call markEffectStart() before you pass the work to another thread.");
-        }
+        start(declaresEffects() ? ofMethod() : "the effect after markEffectStart()", affected(false));
     }
 
     /** Returns whether the method marks the start of its effect, and has not reached that mark. */
@@ -97,16 +139,18 @@ final class OutsideEffects implements CallingAttempt, AttemptsBeforeEffect.Attem
         return start.compareAndExchange(Start.PENDING, Start.RULED_OUT) != Start.STARTED;
     }
 
-    @Override
-    public void beforeKeyedCall(String destination) {
-        beforeKeyedCall(destination, false);
+    void beforeCall(String destination) {
+        if (!declaresEffects() || isBeforeEffect()) {
+            start("the call to " + destination, affected(true));
+        }
     }
 
     /** {@code isBranch} says that the call is part of a global transaction which began below the method. */
     void beforeKeyedCall(String destination, boolean isBranch) {
         // The rollback of a global transaction also undoes the call. That of a step may free its request, whose retry
         // then has new step keys.
-        if (method.effects() == DeclaredEffects.DATABASE && !isBranch && !"hooked".equals(method.mode())) {
+        boolean isUndone = isBranch || "hooked".equals(method.mode());
+        if (method.effects() == DeclaredEffects.DATABASE && !isUndone) {
             String problem = StartupChecks.describe(method.method()) + " has effects = \"database\", but calls "
                     + destination + ", which a rollback does not undo. Move the call into an @IdempotentStep with "
                     + "effects = \"external\", or give this method those effects. If the call changes nothing, send it "
@@ -114,6 +158,82 @@ final class OutsideEffects implements CallingAttempt, AttemptsBeforeEffect.Attem
             LOG.warn("The call was not sent: " + problem); // a fallback may hide the exception
             throw new IllegalStateException(problem); // Nebis' own exceptions would ask the client to retry
         }
-        markStart();
+        start(isUndone ? null : "the call to " + destination, affected(false));
+    }
+
+    /**
+     * Returns this attempt and its callers. {@code mayFollow} says that the effect may come after their work, as that
+     * of a task does. It then stops at the first one that is finished.
+     */
+    List<OutsideEffects> affected(boolean mayFollow) {
+        List<OutsideEffects> attempts = new ArrayList<>(2);
+        boolean stops = mayFollow;
+        for (OutsideEffects next = this; next != null && !(stops && next.isFinished()); next = next.caller) {
+            attempts.add(next);
+            stops |= next.runsInCallersTask;
+        }
+        return attempts;
+    }
+
+    /** Keeps a crash from freeing the key. Throws if the write or effect must not follow. */
+    void markRecord() {
+        seen.mark(() -> {
+            try {
+                if (!hasSteps()) {
+                    writes.beforeSeenEffect();
+                } else if (method.mayHold() && !hasMarkedJournal) {
+                    call.markOwnEffect();
+                    hasMarkedJournal = true;
+                }
+            } catch (NativeException refused) {
+                throw new IllegalStateException("Nebis has stopped an effect of operation '" + method.name()
+                        + "', because " + refused.getMessage() + ". Retry with the same key.", refused);
+            }
+        });
+    }
+
+    /**
+     * The effect counts only once all records have their marks, so a mark that fails frees the key. It is null for
+     * a branch of a global transaction, which stands for it. Any effect inside one is taken for a branch.
+     */
+    private void start(String effect, List<OutsideEffects> attempts) {
+        boolean counts = effect != null && GlobalWrites.transaction() == null;
+        for (OutsideEffects attempt : attempts) {
+            attempt.checkNotRuledOut(attempt.start.get());
+            if (attempt.declaresEffects()) {
+                attempt.writes.beforeOutsideEffect();
+            } else {
+                attempt.seen.mark(attempt.writes::beforeOutsideEffect);
+            }
+            if (counts && !attempt.declaresEffects() && !attempt.isFinished()) {
+                attempt.markRecord();
+            }
+        }
+        for (OutsideEffects attempt : attempts) {
+            attempt.checkNotRuledOut(attempt.start.compareAndExchange(Start.PENDING, Start.STARTED));
+            if (counts && !attempt.declaresEffects() && !told.contains(attempt)) {
+                attempt.seen.add(effect);
+                told.add(attempt);
+            }
+        }
+    }
+
+    private void checkNotRuledOut(Start state) {
+        if (state == Start.RULED_OUT) {
+            throw new IllegalStateException("operation '" + method.name() + "' has failed and freed its key, so its "
+                    + "effect must not start. Call markEffectStart() before you pass the work to another thread.");
+        }
+    }
+
+    private boolean hasSteps() {
+        return !method.steps().isEmpty();
+    }
+
+    private boolean declaresEffects() {
+        return method.effects() == DeclaredEffects.EXTERNAL && !hasSteps();
+    }
+
+    private String ofMethod() {
+        return "the effect of operation '" + method.name() + "'";
     }
 }

@@ -4,9 +4,10 @@ package io.nebis.spring.core;
 import io.nebis.jni.NativeCall;
 import io.nebis.spring.IdempotentContext;
 import io.nebis.spring.caller.RecordedCaller;
+import io.nebis.spring.effects.Effects;
 import io.nebis.spring.method.ReturnTypes;
 import io.nebis.spring.rules.Facts.Circumstance;
-import io.nebis.spring.steps.CalledSteps;
+import io.nebis.spring.support.EffectScope;
 import io.nebis.spring.support.SuspendFunctions;
 import io.nebis.spring.web.InboundRequest;
 import java.util.Arrays;
@@ -27,10 +28,12 @@ import reactor.util.context.Context;
  * Runs the method of an abandoned request, with the advice that is inside Nebis. The outer advice, such as method
  * security, has let the first attempt pass. It also sees the value when a client's retry gets that.
  */
-final class ResumedAttempt extends BackgroundAttempt {
+final class ResumedAttempt extends BackgroundAttempt implements AttemptContext {
     private final MethodInvocation target;
     private final AttemptResults results;
     private final boolean returnsMono;
+    /** Null unless the method is blocking, and its writes are watched. */
+    private final Effects effects;
     private volatile boolean started;
 
     ResumedAttempt(ProtectedMethod method, NativeCall call, Advised proxy, Object[] arguments) {
@@ -44,8 +47,9 @@ final class ResumedAttempt extends BackgroundAttempt {
         List<Object> advice = inner.getInterceptorsAndDynamicInterceptionAdvice(method.method(), method.targetClass());
         target = new ReflectiveMethodInvocation(proxy, AopProxyUtils.getSingletonTarget(proxy), method.method(),
                 SuspendFunctions.withContinuation(method.method(), arguments), method.targetClass(), advice) { };
+        effects = method.contract().watchesWrites() && !returnsMono ? new Effects(method.contract().resolver()) : null;
         results = new AttemptResults(method, call,
-                new Invocation(method, target, InboundRequest.NONE, null, false), null);
+                new Invocation(method, target, InboundRequest.NONE, null, false), effects);
     }
 
     /** Waits for the method's result, and finishes the call. Returns the method's exception, or null. */
@@ -62,24 +66,35 @@ final class ResumedAttempt extends BackgroundAttempt {
     }
 
     @Override
-    public CalledSteps calledSteps() {
-        return results.calledSteps();
+    public AttemptResults results() {
+        return results;
     }
 
     @Override
-    public void markNotExecuted() {
-        results.markNotExecuted();
+    public void withoutEffect(Runnable work) {
+        if (effects != null && effects.watchesThisThread()) {
+            effects.withoutEffect(() -> EffectScope.withoutEffect(work));
+        } else {
+            EffectScope.withoutEffect(work);
+        }
     }
 
     private Object enter(MethodInvocation method) throws Throwable {
         started = true;
         results.starting();
+        if (effects != null) {
+            effects.start();
+        }
         try {
             Object value = onThisThread(method::proceed);
             return returnsMono ? Monos.watch(value, results) : value;
         } catch (Throwable failure) {
             results.threw(failure);
             throw failure;
+        } finally {
+            if (effects != null) {
+                effects.stop();
+            }
         }
     }
 

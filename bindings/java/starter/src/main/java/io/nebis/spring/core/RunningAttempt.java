@@ -21,6 +21,7 @@ import io.nebis.spring.rules.Facts.TransactionEnd;
 import io.nebis.spring.steps.StepCall;
 import io.nebis.spring.support.CallingAttempt;
 import io.nebis.spring.support.CurrentAttempt;
+import io.nebis.spring.support.EffectScope;
 import io.nebis.spring.web.ControllerExchange;
 import java.lang.ref.Cleaner;
 import java.util.List;
@@ -56,10 +57,8 @@ final class RunningAttempt implements Execution, AttemptContext {
     /** Set if the attempt begins in the inner advice. */
     private final MethodInvocation inner;
     private final CompletableFuture<Void> released = new CompletableFuture<>();
-    /** The attempt that has called the method, or null. */
+    /** The attempt or task that has called the method, or null. */
     private volatile Object caller;
-    /** No retry of this method repeats what follows the commit of its own transaction. */
-    private volatile boolean hasCommitted;
     private volatile Object returned;
     private volatile Function<Response, Result> afterRendering;
     private Response renderedEarly;
@@ -193,7 +192,7 @@ final class RunningAttempt implements Execution, AttemptContext {
 
     @Override
     public void committed() {
-        hasCommitted = true;
+        results.outsideEffects().committed();
     }
 
     /** A record that commits with the method's transaction cannot wait for Spring to render the response. */
@@ -263,6 +262,11 @@ final class RunningAttempt implements Execution, AttemptContext {
     @Override
     public AttemptEnd evident(Circumstance circumstance, Result encoded) {
         return results.evident(circumstance, encoded);
+    }
+
+    @Override
+    public Result afterFailedCommit(Result rolledBack) {
+        return results.afterFailedCommit(rolledBack);
     }
 
     @Override
@@ -391,15 +395,15 @@ final class RunningAttempt implements Execution, AttemptContext {
     @Override
     public void withoutEffect(Runnable work) {
         if (effects != null && effects.watchesThisThread()) {
-            effects.withoutEffect(work);
+            effects.withoutEffect(() -> EffectScope.withoutEffect(work));
         } else {
-            work.run();
+            EffectScope.withoutEffect(work);
         }
     }
 
     @Override
     public void beforeKeyedCall(String destination) {
-        if (!hasCommitted || method.effects() != DeclaredEffects.DATABASE) {
+        if (!results.outsideEffects().hasCommitted() || method.effects() != DeclaredEffects.DATABASE) {
             results.outsideEffects().beforeKeyedCall(destination, effects != null && effects.global().addCall());
         } else if (caller instanceof CallingAttempt outer) {
             outer.beforeKeyedCall(destination);
@@ -412,8 +416,7 @@ final class RunningAttempt implements Execution, AttemptContext {
             released.join();
             return method.run(invocation, target);
         }
-        hasCommitted = false;
-        caller = CurrentAttempt.get();
+        caller = EffectScope.current();
         Runnable leave = occupyThread();
         try {
             results.enteredFrom(caller);

@@ -3,9 +3,11 @@ package io.nebis.spring.core;
 
 import io.nebis.spring.IdempotentException;
 import io.nebis.spring.checks.StartupChecks;
+import io.nebis.spring.effects.Effects;
 import io.nebis.spring.method.ReturnTypes;
 import io.nebis.spring.steps.StepCall;
 import io.nebis.spring.support.CurrentAttempt;
+import io.nebis.spring.support.EffectScope;
 import java.lang.reflect.Method;
 import java.util.Collection;
 import java.util.Map;
@@ -54,6 +56,9 @@ final class StepMethod implements AdvisedMethod {
         }
         Invocation invocation = begin(target, CurrentAttempt.get());
         StepCall call = invocation.stepCall();
+        // The step's advice and its resolver are no code of the request.
+        Runnable leaveWrites = Effects.enterStep();
+        Runnable leaveCalls = EffectScope.exemptCalls();
         try {
             call.starting();
             Object value = invocation.owner().run(invocation, null);
@@ -62,6 +67,9 @@ final class StepMethod implements AdvisedMethod {
         } catch (Throwable failure) {
             call.threw(failure);
             throw failure;
+        } finally {
+            leaveCalls.run();
+            leaveWrites.run();
         }
     }
 

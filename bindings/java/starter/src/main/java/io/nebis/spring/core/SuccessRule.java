@@ -117,7 +117,9 @@ final class SuccessRule {
     }
 
     private boolean isFailure(Object value, Invocation invocation) {
-        return expression != null && expression.isFailure(value) || isFailureForEveryone(value, invocation);
+        // A failure is repeated only if it had no effect, but a step's failure says that its effect does not stand.
+        return expression != null && expression.isFailure(value, invocation.stepCall() == null)
+                || isFailureForEveryone(value, invocation);
     }
 
     /** An expression that reads no member, such as {@code #result == null}, fits every type and shows no envelope. */

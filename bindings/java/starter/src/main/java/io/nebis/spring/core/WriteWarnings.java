@@ -48,6 +48,12 @@ final class WriteWarnings {
         }
     }
 
+    void wouldRepeat(String effect) {
+        warn("has failed, and no retry runs, because it would repeat " + effect + ". Declare that effect, or move it "
+                + "into a step. If it may be repeated, wrap it in withoutEffect(), or send a read with the header "
+                + "IdempotentCalls.READ (see docs/guide/spring-writes.md).");
+    }
+
     void repliesLate() {
         if (!reportedLateReply.getAndSet(true)) {
             warn("commits before it has replied, so duplicates learn only that the request is done. Reply before the "

@@ -10,6 +10,8 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.commons.logging.Log;
@@ -43,6 +45,10 @@ public final class Effects implements WriteWatch {
     private volatile Effects outer;
     private volatile boolean ignoring;
     private volatile Runnable commitListener;
+    /** Keeps another thread from calling a listener that has been removed. */
+    private final Lock listening = new ReentrantLock();
+    /** Null unless the writes are those of a request outside its steps. It then watches the steps on this thread. */
+    private Effects steps;
     /** Null unless the attempt marks its writes. */
     private volatile WriteMark mark;
     private int openWrites;
@@ -189,7 +195,33 @@ public final class Effects implements WriteWatch {
      * Its exception prevents the commit of a transaction. Null removes it.
      */
     public void onCommit(Runnable listener) {
-        commitListener = listener;
+        listening.lock();
+        try {
+            commitListener = listener;
+        } finally {
+            listening.unlock();
+        }
+    }
+
+    /** Runs the guard before the first write becomes durable. An IllegalStateException stops that write. */
+    public void guardWrites(Runnable guard) {
+        mark = new WriteMark(guard);
+    }
+
+    /** From now on, the writes of steps count only for this attempt's callers. Call it before {@link #start}. */
+    public void leaveOutSteps() {
+        steps = new Effects(resolver);
+    }
+
+    /** This thread calls a step, which lasts until the result is run. */
+    public static Runnable enterStep() {
+        Effects request = CURRENT.get();
+        if (request == null || request.steps == null) {
+            return () -> { };
+        }
+        request.steps.outer = request.outer;
+        CURRENT.set(request.steps);
+        return () -> CURRENT.set(request);
     }
 
     /** From now on, no write of this attempt becomes durable without the mark. */
@@ -223,9 +255,27 @@ public final class Effects implements WriteWatch {
         beforeUnseenWrite();
     }
 
+    /** Any thread may call it. */
+    @Override
+    public void beforeSeenEffect() {
+        listening.lock();
+        try {
+            if (mark != null) {
+                mark.commit();
+            }
+            if (commitListener != null) {
+                commitListener.run();
+            }
+        } catch (SQLException refused) {
+            throw new IllegalStateException(refused.getMessage(), refused);
+        } finally {
+            listening.unlock();
+        }
+    }
+
     /** Commits the marks, if this attempt itself marks its writes. A caller's watch lasts longer. */
     public void beforeUnwatchedCommit() {
-        if (mark != null) {
+        if (mark != null && steps == null) {
             beforeUnseenWrite();
         }
     }
@@ -312,7 +362,8 @@ public final class Effects implements WriteWatch {
 
     /** Returns whether a transaction that has not ended may hold writes of this attempt. */
     public synchronized boolean hasOpenWrites() {
-        return openWrites > 0 && !openWritesRollBack || remainingDoubts().anyMatch(Doubts.Entry::isOpen);
+        return openWrites > 0 && !openWritesRollBack || remainingDoubts().anyMatch(Doubts.Entry::isOpen)
+                || steps != null && steps.hasOpenWrites();
     }
 
     /** Runs work whose writes do not count if their transaction both begins to write and ends within it. */
@@ -334,6 +385,9 @@ public final class Effects implements WriteWatch {
 
     /** The attempt has started such work, which a mark that fails can no longer stop. */
     public void lostSight() {
+        if (steps != null) {
+            return; // that work is the request's steps
+        }
         wrote(true).end(Writes.IN_DOUBT);
         try {
             beforeOutsideEffect();

@@ -10,6 +10,7 @@ import java.util.Objects;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import reactor.core.publisher.Mono;
+import reactor.util.context.Context;
 
 /** What one Mono has written through R2DBC, including nested attempts. This class is its key in the Reactor context. */
 public final class ReactiveEffects implements WriteWatch {
@@ -61,6 +62,16 @@ public final class ReactiveEffects implements WriteWatch {
     /** Returns the watch for a part of the attempt whose own transactions are no effect. */
     public ReactiveEffects withoutEffect() {
         return new ReactiveEffects(this, readOnly, true);
+    }
+
+    /** Returns the context for a step. Its writes count for the callers of its request, but not for that. */
+    public static Context forStep(Context ofRequest) {
+        ReactiveEffects request = ofRequest.getOrDefault(ReactiveEffects.class, null);
+        while (request != null && request.exempts) {
+            request = request.outer;
+        }
+        return request == null || request.outer == null ? ofRequest.delete(ReactiveEffects.class)
+                : ofRequest.put(ReactiveEffects.class, request.outer);
     }
 
     /** Call it once, when the attempt's Mono has ended. */

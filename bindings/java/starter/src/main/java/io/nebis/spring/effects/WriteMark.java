@@ -33,7 +33,10 @@ public final class WriteMark {
     /** A commit that has begun, and whether the mark is durable only with it. */
     private record Commit(boolean completes, boolean hasMark) { }
 
+    /** Null if there is a guard. */
     private final NativeCall call;
+    /** Runs in place of the mark, or is null. */
+    private final Runnable guard;
     private final RecordDatabase records;
     /** Null without {@code commitsIn}. */
     private final Completion completion;
@@ -51,6 +54,16 @@ public final class WriteMark {
         this.call = call;
         this.records = records;
         this.completion = completion;
+        guard = null;
+    }
+
+    /** Creates a mark that runs the guard before the first write. An IllegalStateException stops that write. */
+    WriteMark(Runnable guard) {
+        this.guard = guard;
+        call = null;
+        records = (none, mark, connection, isolation) -> false;
+        completion = null;
+        coversEffects = false;
     }
 
     Completion completion() {
@@ -59,7 +72,7 @@ public final class WriteMark {
 
     /** Returns whether a further write matters. */
     boolean isNeeded() {
-        return (!isSet || completion != null) && !call.closed().isDone();
+        return (!isSet || completion != null) && (guard != null || !call.closed().isDone());
     }
 
     /** Returns whether a transaction that has the mark is committing. */
@@ -81,8 +94,14 @@ public final class WriteMark {
             return;
         }
         try {
-            call.markWrite();
+            if (guard != null) {
+                guard.run();
+            } else {
+                call.markWrite();
+            }
             isSet = true;
+        } catch (IllegalStateException refused) {
+            throw new SQLTransactionRollbackException(refused.getMessage(), "40000");
         } catch (NativeException refused) {
             // No retry can run once the request is complete, so the write need not be stopped.
             if (completion == null || completion.progress() != Progress.OVERRUN) {

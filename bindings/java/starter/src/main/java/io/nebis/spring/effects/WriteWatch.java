@@ -20,6 +20,9 @@ public interface WriteWatch {
     /** Commits the marks of the attempt and its callers. If it throws, the effect must not start. */
     default void beforeOutsideEffect() { }
 
+    /** Marks this attempt's own record for an effect that is none of its writes. It throws in the same way. */
+    default void beforeSeenEffect() { }
+
     /** Returns how far the attempt has got with the transaction that completes its request. */
     default Progress progress() {
         return Progress.NOT_DECLARED;

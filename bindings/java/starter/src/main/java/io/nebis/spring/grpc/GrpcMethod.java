@@ -14,7 +14,6 @@ import io.nebis.spring.rpc.ReplyingInvocation;
 import java.lang.reflect.Method;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
@@ -27,7 +26,6 @@ public final class GrpcMethod implements EntryPoint {
     private static final int OBSERVER = 1;
 
     private final String fullName;
-    private final AtomicBoolean repliesLate = new AtomicBoolean();
 
     private GrpcMethod(String fullName) {
         this.fullName = fullName;
@@ -67,7 +65,7 @@ public final class GrpcMethod implements EntryPoint {
     public Object serve(MethodInvocation call, MethodInterceptor protectedCall) throws Throwable {
         Object[] arguments = call.getArguments();
         StreamObserver<Object> client = (StreamObserver<Object>) arguments[OBSERVER];
-        HeldReply held = new HeldReply(client, repliesLate);
+        HeldReply held = new HeldReply(client);
         ((ProxyMethodInvocation) call).setArguments(arguments[0], held);
         Object reply;
         try {

@@ -11,7 +11,6 @@ import io.nebis.spring.rpc.LateReply;
 import io.nebis.spring.support.Transactions;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import org.springframework.util.Assert;
 
@@ -29,19 +28,18 @@ final class HeldReply extends ServerCallStreamObserver<Object> {
     /** Empty if a test calls the method with a plain observer. */
     private final Optional<ServerCallStreamObserver<?>> call;
     private final Context context = Context.current();
-    /** Whether any call of the method has replied from another thread, or after it had returned. */
-    private final AtomicBoolean methodRepliesLate;
     private volatile CompletableFuture<Object> result = new CompletableFuture<>();
     private volatile Object message;
     private volatile Thread methodThread;
     private volatile Thread replyThread;
     private volatile BooleanSupplier replyIsCommitted = () -> false;
     private volatile boolean isCompleted;
+    /** The method has left a cancelled call, and may have passed its work to another thread. */
+    private volatile boolean mayStillWork;
     private volatile Throwable failureAfterReply;
 
-    HeldReply(StreamObserver<?> client, AtomicBoolean methodRepliesLate) {
+    HeldReply(StreamObserver<?> client) {
         call = client instanceof ServerCallStreamObserver<?> own ? Optional.of(own) : Optional.empty();
-        this.methodRepliesLate = methodRepliesLate;
     }
 
     /** The method starts. Retry advice may call it more than once. */
@@ -49,15 +47,17 @@ final class HeldReply extends ServerCallStreamObserver<Object> {
         methodThread = Thread.currentThread();
         message = null;
         isCompleted = false;
+        mayStillWork = false;
         result = new CompletableFuture<>();
     }
 
     /**
      * Returns what the method has replied by the time that it returns. Work that it has passed to another thread may
-     * still take effect after a cancellation, so only a method that is not known to do so ends here.
+     * still take effect after a cancellation, so only a method that works in a transaction is known to have ended.
      */
     Object returned() {
-        if (!result.isDone() && !methodRepliesLate.get() && (context.isCancelled() || isCancelled())) {
+        if (!result.isDone() && (context.isCancelled() || isCancelled())) {
+            mayStillWork = !Transactions.isActive();
             end(new ReportedFailure(new NoReply("the call was cancelled, and the method has not replied")));
         }
         return current();
@@ -65,8 +65,7 @@ final class HeldReply extends ServerCallStreamObserver<Object> {
 
     Object outcome(Runnable onOtherThread) {
         Object outcome = current();
-        if (outcome instanceof LateReply || hasRun() && replyThread != methodThread) {
-            methodRepliesLate.compareAndSet(false, hasRun());
+        if (outcome instanceof LateReply || mayStillWork || hasRun() && replyThread != methodThread) {
             onOtherThread.run();
         }
         return outcome;
@@ -161,6 +160,11 @@ final class HeldReply extends ServerCallStreamObserver<Object> {
     }
 
     @Override
+    public void disableAutoRequest() {
+        // A unary call has no further messages.
+    }
+
+    @Override
     public void request(int count) {
         // A unary call has no further messages.
     }
@@ -170,9 +174,6 @@ final class HeldReply extends ServerCallStreamObserver<Object> {
     }
 
     private void end(Object outcome) {
-        if (hasRun() && Thread.currentThread() != methodThread) {
-            methodRepliesLate.set(true);
-        }
         if (!result.isDone()) {
             replyThread = Thread.currentThread();
             result.complete(outcome);

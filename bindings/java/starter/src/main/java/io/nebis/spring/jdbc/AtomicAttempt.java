@@ -31,16 +31,12 @@ import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInvocation;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionStatus;
-import org.springframework.transaction.interceptor.TransactionAttribute;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/**
- * One attempt in atomic mode. Its effect commits only together with the finish statement, unless the application
- * commits a result that it calls retryable.
- */
+/** One attempt in atomic mode. Its writes commit only together with the finish statement, or after a mark. */
 final class AtomicAttempt {
     private final Execution execution;
-    private final TransactionAttribute attribute;
+    private final DeclaredTransaction transaction;
     private final Database database;
     /** Null with {@code claim: before}. */
     private final InsideClaim claim;
@@ -49,9 +45,9 @@ final class AtomicAttempt {
     /** Gives the value that the method has returned, or is null. */
     private Supplier<Object> returned;
 
-    AtomicAttempt(Execution execution, TransactionAttribute attribute, Database database, boolean claimsInside) {
+    AtomicAttempt(Execution execution, DeclaredTransaction transaction, Database database, boolean claimsInside) {
         this.execution = execution;
-        this.attribute = attribute;
+        this.transaction = transaction;
         this.database = database;
         claim = claimsInside ? new InsideClaim(execution, database) : null;
     }
@@ -156,11 +152,15 @@ final class AtomicAttempt {
         try {
             value = proceed(invocation);
         } catch (Throwable failure) {
-            if (attribute.rollbackOn(failure)) {
+            if (transaction.attribute().rollbackOn(failure)) {
                 // A transaction manager can be set to ignore the failure of a method that joined a transaction.
                 rollBack(status);
             } else if (!execution.isRetryable(failure)) {
                 finishRecord(status, () -> false, () -> execution.committedFailure(failure));
+            } else if (transaction.mayRollBack(status, failure)) {
+                rollBack(status);
+            } else {
+                finishRecord(status, () -> false, () -> execution.failure(failure));
             }
             throw failure;
         }
@@ -253,11 +253,15 @@ final class AtomicAttempt {
                 return;
             }
             AttemptEnd end = exit.get();
-            Result stored = execution.decide(end).result();
+            DecidedEnd decided = execution.decide(end);
+            Result stored = decided.result();
             if (stored.certainty() == Certainty.DONE) {
                 writeRecord(stored);
             } else if (stored.certainty() == Certainty.UNKNOWN && end.encoded().certainty() == Certainty.DONE) {
                 commitDoubtfulFailure(end.encoded());
+            } else if (decided.action() == Action.FREE && execution.method().mayHold()
+                    && resolvedWrites() == Writes.IN_DOUBT) {
+                commitDespiteRetry(end.encoded());
             }
         } catch (RuntimeException | Error failure) {
             // The method's rules must not let this exception commit.
@@ -299,8 +303,17 @@ final class AtomicAttempt {
         }
     }
 
+    /** The method asks for a retry, but its writes may commit. So the end of the transaction must decide. */
+    private void commitDespiteRetry(Result failure) {
+        if (claim == null && leaveTransaction() == null) {
+            finishSeparately();
+        } else if (!ownsTransaction) {
+            writeRecord(failure.notStored() ? Result.doneNotStored() : Result.done(failure.response()));
+        }
+    }
+
     private void finishSeparately() {
-        ExecuteAttempt separate = new ExecuteAttempt(execution, true, false);
+        ExecuteAttempt separate = new ExecuteAttempt(execution, transaction, false);
         state = new Separate(separate);
         separate.watchTransaction();
     }
@@ -395,9 +408,12 @@ final class AtomicAttempt {
     private void endAfterStatement(Ending ending) {
         if (ending == Ending.COMMITTED) {
             execution.call().committedAtomic();
-        } else {
-            execution.call().endTransaction(ending, rolledBack());
+            return;
         }
+        // The engine ignores the result of an undecided transaction. A hold cannot replace a record that has committed.
+        Result failure = execution.afterFailedCommit(rolledBack());
+        boolean holds = failure.certainty() == Certainty.UNKNOWN;
+        execution.call().endTransaction(holds ? Ending.ROLLED_BACK : ending, failure);
     }
 
     private static Result rolledBack() {

@@ -48,7 +48,7 @@ final class AtomicPlan implements TransactionPlan {
 
     @Override
     public Object run(Execution execution) throws Throwable {
-        AtomicAttempt attempt = new AtomicAttempt(execution, transaction.attribute(), database, claimsInside);
+        AtomicAttempt attempt = new AtomicAttempt(execution, transaction, database, claimsInside);
         execution.attach(attempt);
         return attempt.run();
     }

@@ -4,12 +4,19 @@ package io.nebis.spring.jdbc;
 import io.nebis.spring.method.IdempotentMethod;
 import io.nebis.spring.support.Wrappers;
 import java.lang.reflect.Method;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.NoSuchBeanDefinitionException;
 import org.springframework.beans.factory.annotation.BeanFactoryAnnotationUtils;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionManager;
+import org.springframework.transaction.TransactionStatus;
+import org.springframework.transaction.interceptor.NoRollbackRuleAttribute;
+import org.springframework.transaction.interceptor.RollbackRuleAttribute;
+import org.springframework.transaction.interceptor.RuleBasedTransactionAttribute;
 import org.springframework.transaction.interceptor.TransactionAttribute;
 import org.springframework.transaction.interceptor.TransactionAttributeSource;
 import org.springframework.transaction.interceptor.TransactionInterceptor;
@@ -69,6 +76,25 @@ record DeclaredTransaction(TransactionAttribute attribute, DataSource dataSource
         } catch (NoSuchBeanDefinitionException missing) {
             return null;
         }
+    }
+
+    /** Returns whether a retryable exception may roll this transaction back, which Spring would commit. */
+    boolean mayRollBack(TransactionStatus status, Throwable failure) {
+        boolean isOwn = status.isNewTransaction() || status.hasSavepoint();
+        return isOwn && rules().stream().noneMatch(rule -> rule instanceof NoRollbackRuleAttribute
+                && rule.getDepth(failure) >= 0);
+    }
+
+    /** Returns whether the nearest rollback rule for this exception class is one of {@code noRollbackFor}. */
+    boolean insistsOnCommit(Class<?> exception) {
+        return Stream.<Class<?>>iterate(exception, Objects::nonNull, Class::getSuperclass)
+                .flatMap(type -> rules().stream().filter(rule -> rule.getExceptionName().equals(type.getName())
+                        || rule.getExceptionName().equals(type.getSimpleName())))
+                .findFirst().filter(NoRollbackRuleAttribute.class::isInstance).isPresent();
+    }
+
+    private List<RollbackRuleAttribute> rules() {
+        return attribute instanceof RuleBasedTransactionAttribute declared ? declared.getRollbackRules() : List.of();
     }
 
     /** Returns whether the method always runs in a transaction, and may write in it. */

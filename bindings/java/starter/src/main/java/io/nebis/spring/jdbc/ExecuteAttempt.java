@@ -24,6 +24,8 @@ final class ExecuteAttempt {
     private static final Logger LOG = LoggerFactory.getLogger(ExecuteAttempt.class);
 
     private final Execution execution;
+    /** Null unless the method has a {@code @Transactional} that writes. */
+    private final DeclaredTransaction transaction;
     private final boolean transactional;
     private final boolean marksWrites;
     /** The global transaction of the method's caller, or null. */
@@ -35,10 +37,11 @@ final class ExecuteAttempt {
     private boolean succeedsWithoutWrites;
     private Object returnedValue;
 
-    ExecuteAttempt(Execution execution, boolean transactional, boolean marksWrites) {
+    ExecuteAttempt(Execution execution, DeclaredTransaction transaction, boolean marksWrites) {
         this.marksWrites = marksWrites;
         this.execution = execution;
-        this.transactional = transactional;
+        this.transaction = transaction;
+        transactional = transaction != null;
     }
 
     Object run() throws Throwable {
@@ -82,6 +85,10 @@ final class ExecuteAttempt {
             methodReturned(value);
             return value;
         } catch (Throwable failure) {
+            if (status != null && !transaction.attribute().rollbackOn(failure) && execution.isRetryable(failure)
+                    && transaction.mayRollBack(status, failure)) {
+                status.setRollbackOnly();
+            }
             if (effects != null && watch != null && !owns) {
                 flushForCaller(failure);
             }

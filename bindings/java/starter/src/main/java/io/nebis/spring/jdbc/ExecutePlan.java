@@ -15,12 +15,12 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 /**
  * Runs a method whose record is finished separately, after any transaction in which the method ran.
  *
- * @param transactional the method has a {@code @Transactional} that writes
+ * @param transaction null unless the method has a {@code @Transactional} that writes
  * @param marking when the record gets its write mark
  * @param marks null unless the method marks its writes
  * @param completing null unless it has {@code commitsIn}
  */
-record ExecutePlan(boolean transactional, Marking marking, WriteMark.RecordDatabase marks,
+record ExecutePlan(DeclaredTransaction transaction, Marking marking, WriteMark.RecordDatabase marks,
         CompletingMethod completing) implements TransactionPlan {
     enum Marking {
         NEVER,
@@ -32,8 +32,8 @@ record ExecutePlan(boolean transactional, Marking marking, WriteMark.RecordDatab
         BEFORE_METHOD
     }
 
-    static ExecutePlan withoutMarks(boolean transactional) {
-        return new ExecutePlan(transactional, Marking.NEVER, null, null);
+    static ExecutePlan withoutMarks(DeclaredTransaction transaction) {
+        return new ExecutePlan(transaction, Marking.NEVER, null, null);
     }
 
     @Override
@@ -64,7 +64,7 @@ record ExecutePlan(boolean transactional, Marking marking, WriteMark.RecordDatab
         if (isMarking && marking == Marking.BEFORE_METHOD) {
             markBeforeMethod(execution);
         }
-        ExecuteAttempt attempt = new ExecuteAttempt(execution, transactional, isMarking);
+        ExecuteAttempt attempt = new ExecuteAttempt(execution, transaction, isMarking);
         execution.attach(attempt);
         return attempt.run();
     }

@@ -11,6 +11,7 @@ import io.nebis.spring.core.TransactionStrategy;
 import io.nebis.spring.effects.DeclaredEffects;
 import io.nebis.spring.effects.WriteMark;
 import io.nebis.spring.jdbc.ExecutePlan.Marking;
+import io.nebis.spring.json.Supertypes;
 import io.nebis.spring.method.IdempotentMethod;
 import java.sql.SQLException;
 import java.util.List;
@@ -22,11 +23,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.util.StringUtils;
 
 /** Chooses between the modes atomic and execute for each method. */
 final class LocalTransactionStrategy implements TransactionStrategy {
     private static final Logger LOG = LoggerFactory.getLogger(LocalTransactionStrategy.class);
     private static final String ELSEWHERE = "its transaction is not known to be on the database of its records";
+    private static final String RETRYABLE = "retryable-exceptions";
     private static final WriteMark.RecordDatabase NO_DATABASE = (call, mark, connection, isolation) -> false;
 
     private final ListableBeanFactory beans;
@@ -51,6 +54,9 @@ final class LocalTransactionStrategy implements TransactionStrategy {
             throw new IllegalArgumentException("it has effects = \"database\", but its writes cannot be watched: its "
                     + "transaction manager has no JDBC DataSource. Change that, or use effects = \"external\"");
         }
+        if (transaction != null && transaction.writes()) {
+            checkRetryableExceptions(method, transaction);
+        }
         if ("atomic".equalsIgnoreCase(mode)) {
             String obstacle = obstacle(method, transaction);
             if (obstacle != null) {
@@ -67,19 +73,20 @@ final class LocalTransactionStrategy implements TransactionStrategy {
             return null;
         }
         boolean transactional = transaction != null && transaction.writes();
+        DeclaredTransaction writing = transactional ? transaction : null;
         if (declaresStartOrEnd(method)) {
-            return externalPlan(method, transactional);
+            return externalPlan(method, writing);
         }
         if (mode != null || !transactional || expectsOtherEffects(method)) {
             boolean hasOnlyInnerTransactions = method.effects() == DeclaredEffects.DATABASE && !transactional
                     && !method.returnsFuture();
-            return hasOnlyInnerTransactions ? markingPlan(method, false, Marking.BEFORE_WRITES)
-                    : ExecutePlan.withoutMarks(transactional);
+            return hasOnlyInnerTransactions ? markingPlan(method, null, Marking.BEFORE_WRITES)
+                    : ExecutePlan.withoutMarks(writing);
         }
         String obstacle = isOnRecordDatabase(method, transaction) ? obstacle(method, transaction) : ELSEWHERE;
         if (obstacle != null) {
             LOG.info("Operation '{}' commits its record after its transaction, because {}", method.name(), obstacle);
-            return new ExecutePlan(true, Marking.BEFORE_WRITES, NO_DATABASE, null);
+            return new ExecutePlan(transaction, Marking.BEFORE_WRITES, NO_DATABASE, null);
         }
         LOG.info("Operation '{}' commits its record in its transaction", method.name());
         return atomicPlan(method, transaction);
@@ -91,6 +98,19 @@ final class LocalTransactionStrategy implements TransactionStrategy {
         if (obstacle != null) {
             throw new IdempotentException("misconfigured", "operation '" + method.name() + "' is called inside "
                     + "@DSTransactional, but " + obstacle, 0, null, null);
+        }
+    }
+
+    /** A general list frees no key after a write, so it contradicts nothing. */
+    private static void checkRetryableExceptions(IdempotentMethod method, DeclaredTransaction transaction) {
+        boolean acceptsRepeats = "retry".equals(method.requestedSetting("on-unknown"));
+        String listed = method.hasOwnSetting(RETRYABLE) && !acceptsRepeats ? method.requestedSetting(RETRYABLE) : "";
+        for (String name : StringUtils.tokenizeToStringArray(listed, ",")) {
+            Class<?> type = Supertypes.loadSubtype(name, Throwable.class, method.targetClass().getClassLoader());
+            if (type != null && transaction.insistsOnCommit(type)) {
+                throw new IllegalArgumentException(name + " is retryable, but noRollbackFor commits its writes, which "
+                        + "the retry would repeat; remove it from retryableExceptions or from noRollbackFor");
+            }
         }
     }
 
@@ -121,18 +141,18 @@ final class LocalTransactionStrategy implements TransactionStrategy {
         return method.effects() == DeclaredEffects.EXTERNAL && isDeclared && isPlainRequest;
     }
 
-    private ExecutePlan externalPlan(IdempotentMethod method, boolean transactional) {
+    private ExecutePlan externalPlan(IdempotentMethod method, DeclaredTransaction writing) {
         if (method.annotation().marksEffectStart()) {
             String obstacle = secondConnectionObstacle(method);
             if (obstacle == null) {
-                return markingPlan(method, transactional, Marking.BEFORE_WRITES_AND_EFFECTS);
+                return markingPlan(method, writing, Marking.BEFORE_WRITES_AND_EFFECTS);
             }
             LOG.warn("Operation '{}' needs an operator after a crash even before markEffectStart(), because {}. Its "
                     + "mark would need a second connection while a transaction is open (see "
                     + "docs/reference/spring-transactions.md).", method.name(), obstacle);
         }
-        return method.annotation().commitsIn().isEmpty() ? ExecutePlan.withoutMarks(transactional)
-                : markingPlan(method, transactional, Marking.BEFORE_METHOD);
+        return method.annotation().commitsIn().isEmpty() ? ExecutePlan.withoutMarks(writing)
+                : markingPlan(method, writing, Marking.BEFORE_METHOD);
     }
 
     /** Returns why open transactions could keep Nebis from getting a connection, or null. */
@@ -160,14 +180,14 @@ final class LocalTransactionStrategy implements TransactionStrategy {
         return databases.computeIfAbsent(List.of(pool, pool), key -> Database.inspect(pool, pool));
     }
 
-    private ExecutePlan markingPlan(IdempotentMethod method, boolean transactional, Marking marking) {
+    private ExecutePlan markingPlan(IdempotentMethod method, DeclaredTransaction writing, Marking marking) {
         WriteMark.RecordDatabase records = recordDatabase(method);
         CompletingMethod completing =
                 method.annotation().commitsIn().isEmpty() ? null : CompletingMethod.install(method, beans);
         if (completing != null && records == NO_DATABASE) {
             completing.unmarked();
         }
-        return new ExecutePlan(transactional, marking, records, completing);
+        return new ExecutePlan(writing, marking, records, completing);
     }
 
     private AtomicPlan atomicPlan(IdempotentMethod method, DeclaredTransaction transaction) {

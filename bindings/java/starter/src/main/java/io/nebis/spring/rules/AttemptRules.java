@@ -30,6 +30,9 @@ import java.util.function.Predicate;
 public final class AttemptRules {
     /** The first rule that matches wins. {@link EndedAttempt} defines the conditions, and {@link Verdict} the rest. */
     private enum Rule {
+        // What Nebis has seen outweighs every reason to free the key.
+        RETRY_WOULD_REPEAT(a -> a.has(Circumstance.SEEN_EFFECT) && a.mayHold() && a.wouldFree(), UNKNOWN),
+
         // One circumstance decides alone.
         NOTHING_RAN(a -> a.has(Circumstance.NOT_STARTED) || a.has(Circumstance.RECORD_NOT_WRITTEN), FREE),
         CANCELLED(a -> a.has(Circumstance.CANCELLED), UNKNOWN),
@@ -110,6 +113,13 @@ public final class AttemptRules {
                 || without != decideFrom(first, unlisted, Writes.IN_DOUBT).certainty();
     }
 
+    /** Returns whether a seen effect would matter. The engine may resume a request with steps that has not ended. */
+    public static boolean letsRetryRun(Facts facts, Decision decision) {
+        boolean hasSteps = facts.contract() == Contract.STEPS || facts.contract() == Contract.STEPS_WITHOUT_EFFECT;
+        return facts.has(Circumstance.MAY_HOLD)
+                && (decision.action() == Action.FREE || hasSteps && decision.action() != Action.STORE);
+    }
+
     /** Returns whether another thread must be kept from starting the method's effect before the decision stands. */
     public static boolean needsEffectRuledOut(Facts facts, Decision decision) {
         return decision.action() == Action.FREE && facts.contract() == Contract.BEFORE_EFFECT;
@@ -145,6 +155,7 @@ public final class AttemptRules {
 
     private static Decision decisionOf(Rule rule, EndedAttempt attempt) {
         return switch (rule) {
+            case RETRY_WOULD_REPEAT -> rule.verdict.given(attempt, Reason.SEEN_EFFECT);
             case NOTHING_RAN, CANCELLED, UNEXAMINED_VALUE -> rule.verdict.evident(attempt);
             case GLOBAL_ROLLBACK, EFFECT_OUTLASTS_ROLLBACK, UNKNOWN_IN_OPEN_GLOBAL, OPEN_GLOBAL,
                     RESUMED_WITHOUT_REQUEST, NO_REPLY -> rule.verdict.given(attempt, attempt.otherwise().reason());

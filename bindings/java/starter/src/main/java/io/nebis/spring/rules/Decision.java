@@ -42,6 +42,6 @@ public record Decision(Action action, Certainty certainty, Reason reason) {
 
     /** Why the attempt ends so, where that changes a warning or the stored text. */
     public enum Reason {
-        EVIDENT, DECLARATION, HALF_DONE, DOUBTFUL_WRITE, EXCEPTION_AFTER_WRITE, OTHER
+        EVIDENT, DECLARATION, HALF_DONE, DOUBTFUL_WRITE, EXCEPTION_AFTER_WRITE, SEEN_EFFECT, OTHER
     }
 }

@@ -131,6 +131,10 @@ record EndedAttempt(Facts facts, Writes writes, int nextRule) {
         return action == Action.STORE || action == Action.REPORT_COMMIT;
     }
 
+    boolean wouldFree() {
+        return otherwise().action() == Action.FREE;
+    }
+
     boolean wouldAskEngine() {
         return otherwise().certainty() == Certainty.UNLISTED;
     }

@@ -90,6 +90,8 @@ public record Facts(Contract contract, Exit exit, Declaration declaration, Trans
 
     /** The facts that only some attempts have. */
     public enum Circumstance {
+        /** Nebis has seen a committed write, or an outside effect that the method does not declare. */
+        SEEN_EFFECT,
         /** Advice has answered without calling the method. */
         NOT_STARTED,
         /** Advice has cancelled the method, whose work may go on. */

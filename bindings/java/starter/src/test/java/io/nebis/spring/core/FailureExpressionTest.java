@@ -106,9 +106,9 @@ class FailureExpressionTest {
     void readsTheBodyOrTheEntity() {
         for (String text : List.of("#result.code != 200", "#result.body.code != 200")) {
             FailureExpression expression = expression("entity", text);
-            assertThat(expression.isFailure(ResponseEntity.ok(new Envelope<>(500, false, "")))).isTrue();
-            assertThat(expression.isFailure(ResponseEntity.ok(new Envelope<>(200, true, "")))).isFalse();
-            assertThat(expression.isFailure(ResponseEntity.ok().build())).isFalse();
+            assertThat(expression.isFailure(ResponseEntity.ok(new Envelope<>(500, false, "")), true)).isTrue();
+            assertThat(expression.isFailure(ResponseEntity.ok(new Envelope<>(200, true, "")), true)).isFalse();
+            assertThat(expression.isFailure(ResponseEntity.ok().build(), true)).isFalse();
         }
     }
 

@@ -152,6 +152,12 @@ class AttemptRulesTest {
     }
 
     @Test
+    void aSeenEffectHoldsExactlyTheKeysThatWouldBeFreed() {
+        checkWith(Set.of(Circumstance.SEEN_EFFECT, Circumstance.MAY_HOLD), (one, decision) -> decision.certainty()
+                == (one.result() == Certainty.NOT_EXECUTED ? Certainty.UNKNOWN : one.result()));
+    }
+
+    @Test
     void theEngineAppliesItsOwnLists() {
         checkWith(Set.of(Circumstance.LISTED), (one, decision) -> decision.action() == Action.of(one.result())
                 && decision.certainty()

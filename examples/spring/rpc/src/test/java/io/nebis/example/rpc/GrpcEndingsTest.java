@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.grpc.Context;
 import io.grpc.Status;
+import io.grpc.stub.ServerCallStreamObserver;
 import io.nebis.example.rpc.calls.KeysGrpc;
 import io.nebis.example.rpc.calls.Note;
 import io.nebis.spring.IdempotentContext;
@@ -27,32 +28,28 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** What a retry gets after a gRPC call that has ended without a reply, or has replied late. */
 @Tag("rpc")
 class GrpcEndingsTest {
-    /** Its methods never reply late. */
-    private static GrpcServer direct;
-    private static GrpcServer late;
+    private static GrpcServer server;
 
     private final Note note = Note.newBuilder().setOrder(UUID.randomUUID().toString()).build();
     private final CompletableFuture<Void> entered = new CompletableFuture<>();
 
     @BeforeAll
     static void start() {
-        direct = new GrpcServer(List.of(), List.of(SceneService.class, SceneService.Failing.class));
-        late = new GrpcServer(List.of(), List.of(SceneService.class, SceneService.Failing.class));
+        server = new GrpcServer(List.of(), List.of(SceneService.class, SceneService.Failing.class));
     }
 
     @AfterAll
     static void stop() {
-        direct.close();
-        late.close();
+        server.close();
     }
 
-    private void sendAndCancel(GrpcServer server, String method) {
+    private void sendAndCancel(String method) {
         GrpcServer.Sent sent = server.send(SceneService.method(method), note);
         entered.orTimeout(Apps.PATIENCE.toSeconds(), TimeUnit.SECONDS).join();
         sent.reply().cancel(true);
     }
 
-    private String retry(GrpcServer server, String method) {
+    private String retry(String method) {
         SceneService.scene = (call, reply) -> {
             call.write();
             SceneService.reply(reply, "again");
@@ -61,11 +58,11 @@ class GrpcEndingsTest {
     }
 
     private long rows() {
-        return Apps.effects(direct.app, note.getOrder());
+        return Apps.effects(server.app, note.getOrder());
     }
 
     @ParameterizedTest
-    @CsvSource({"atomic, false, false, again", "separate, false, false, again", "atomic, false, true, again",
+    @CsvSource({"atomic, false, false, again", "separate, false, true, again", "atomic, false, true, again",
         "atomic, true, false, ALREADY_EXISTS done-not-stored", "atomic, true, true, ALREADY_EXISTS done-not-stored",
         "separate, true, false, ALREADY_EXISTS done-not-stored", "separate, true, true, ALREADY_EXISTS done-not-stored",
         "external, true, false, FAILED_PRECONDITION outcome-unknown",
@@ -81,16 +78,39 @@ class GrpcEndingsTest {
                 reply.onError(Status.CANCELLED.asRuntimeException());
             }
         };
-        sendAndCancel(direct, method);
-        assertThat(retry(direct, method)).isEqualTo(ofRetry);
+        sendAndCancel(method);
+        assertThat(retry(method)).isEqualTo(ofRetry);
         assertThat(rows()).isOne();
+    }
+
+    @Test
+    void aCancelledCallWithoutATransactionMayHaveLeftItsWorkToAnotherThread() {
+        CompletableFuture<Void> retried = new CompletableFuture<>();
+        SceneService.scene = (call, reply) -> {
+            retried.thenRunAsync(call::write);
+            entered.complete(null);
+            call.awaitCancellation();
+        };
+        sendAndCancel("separate");
+        assertThat(retry("separate")).isEqualTo("FAILED_PRECONDITION outcome-unknown");
+        retried.complete(null);
+        await().atMost(Apps.PATIENCE).until(() -> rows() == 1);
+    }
+
+    @Test
+    void aUnaryMethodMayDisableAutomaticRequests() {
+        SceneService.scene = (call, reply) -> {
+            ((ServerCallStreamObserver<Note>) reply).disableAutoRequest();
+            SceneService.reply(reply, "first");
+        };
+        assertThat(server.send(SceneService.method("external"), note).outcome()).isEqualTo("first");
     }
 
     @Test
     void aCallThatIsCompletedWithoutAMessageRunsAgain() {
         SceneService.scene = (call, reply) -> reply.onCompleted();
-        direct.send(SceneService.method("atomic"), note).outcome();
-        assertThat(retry(direct, "atomic")).isEqualTo("again");
+        server.send(SceneService.method("atomic"), note).outcome();
+        assertThat(retry("atomic")).isEqualTo("again");
     }
 
     @Test
@@ -99,15 +119,15 @@ class GrpcEndingsTest {
             SceneService.reply(reply, "first");
             throw new IllegalStateException("the audit log is down");
         };
-        assertThat(direct.send(SceneService.method("external"), note).outcome()).isEqualTo("first");
-        assertThat(retry(direct, "external")).isEqualTo("first");
+        assertThat(server.send(SceneService.method("external"), note).outcome()).isEqualTo("first");
+        assertThat(retry("external")).isEqualTo("first");
     }
 
     @Test
     void aReplyFromAnInnerTransactionThatRollsBackIsNotSent() {
         SceneService.scene = (call, reply) -> call.failing().replyAndFail(call, reply);
-        assertThat(direct.send(SceneService.method("separate"), note).outcome()).isEqualTo("UNKNOWN");
-        assertThat(retry(direct, "separate")).isEqualTo("again");
+        assertThat(server.send(SceneService.method("separate"), note).outcome()).isEqualTo("UNKNOWN");
+        assertThat(retry("separate")).isEqualTo("again");
         assertThat(rows()).isOne();
     }
 
@@ -122,19 +142,19 @@ class GrpcEndingsTest {
             IdempotentContext.current().markNotExecuted();
             reply.onError(Status.UNAVAILABLE.asRuntimeException());
         };
-        GrpcServer.Sent first = direct.send(SceneService.method("external"), note);
+        GrpcServer.Sent first = server.send(SceneService.method("external"), note);
         entered.join();
-        GrpcServer.Sent duplicate = direct.send(SceneService.method("external"), note);
+        GrpcServer.Sent duplicate = server.send(SceneService.method("external"), note);
         await().atMost(Apps.PATIENCE).until(() -> busyThreads() == 2);
         duplicate.reply().cancel(true);
         // The server reads the cancellation before a later call on the same connection.
-        assertThat(direct.send(KeysGrpc.getContentMethod(), note).outcome()).isEqualTo("UNIMPLEMENTED");
+        assertThat(server.send(KeysGrpc.getContentMethod(), note).outcome()).isEqualTo("UNIMPLEMENTED");
         await().atMost(Apps.PATIENCE).until(() -> busyThreads() == 2);
         expired.complete(null);
         assertThat(first.outcome()).isEqualTo("UNAVAILABLE");
         await().atMost(Apps.PATIENCE).until(() -> busyThreads() == 0);
         assertThat(runs).hasValue(1);
-        assertThat(retry(direct, "external")).isEqualTo("again");
+        assertThat(retry("external")).isEqualTo("again");
     }
 
     private static long busyThreads() {
@@ -153,10 +173,10 @@ class GrpcEndingsTest {
                 SceneService.reply(reply, "first");
             });
         };
-        GrpcServer.Sent sent = late.send(SceneService.method(method), note);
+        GrpcServer.Sent sent = server.send(SceneService.method(method), note);
         await().atMost(Apps.PATIENCE).until(() -> cancelled.getNumberOfDependents() > 0 && busyThreads() == 0);
         sent.reply().cancel(true);
-        assertThat(retry(late, method)).isEqualTo("first");
+        assertThat(retry(method)).isEqualTo("first");
         assertThat(rows()).isOne();
     }
 
@@ -164,11 +184,11 @@ class GrpcEndingsTest {
     void aLateErrorIsNotRecordedAsDone() {
         SceneService.scene = (call, reply) -> entered.thenRunAsync(
                 () -> reply.onError(Status.NOT_FOUND.asRuntimeException()));
-        GrpcServer.Sent sent = late.send(SceneService.method("atomic"), note);
+        GrpcServer.Sent sent = server.send(SceneService.method("atomic"), note);
         await().atMost(Apps.PATIENCE).until(() -> entered.getNumberOfDependents() > 0 && busyThreads() == 0);
         entered.complete(null);
         assertThat(sent.outcome()).isEqualTo("NOT_FOUND");
-        assertThat(retry(late, "atomic")).isEqualTo("FAILED_PRECONDITION outcome-unknown");
+        assertThat(retry("atomic")).isEqualTo("FAILED_PRECONDITION outcome-unknown");
     }
 
     @ParameterizedTest
@@ -181,7 +201,7 @@ class GrpcEndingsTest {
                 entered.complete(null);
             }
         };
-        List<GrpcServer.Sent> calls = IntStream.range(0, 12).mapToObj(i -> late.send(SceneService.method(method),
+        List<GrpcServer.Sent> calls = IntStream.range(0, 12).mapToObj(i -> server.send(SceneService.method(method),
                 note.toBuilder().setOrder(note.getOrder() + i).build())).toList();
         assertThat(calls).extracting(GrpcServer.Sent::outcome).containsOnly("late");
     }
