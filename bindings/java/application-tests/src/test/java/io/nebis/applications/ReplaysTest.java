@@ -8,6 +8,10 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 import io.nebis.spring.Idempotent;
 import io.nebis.spring.Idempotent.Effects;
 import io.nebis.spring.Idempotent.Scope;
+import io.nebis.spring.IdempotentOutcomeResolver;
+import io.nebis.spring.IdempotentStep;
+import io.nebis.spring.NotExecutedException;
+import io.nebis.spring.OutcomeUnknownException;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -15,6 +19,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
 import java.util.function.Function;
@@ -34,6 +39,7 @@ import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.stereotype.Component;
 import org.springframework.stereotype.Controller;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.ui.Model;
@@ -47,6 +53,7 @@ class ReplaysTest {
     private static final String NUMBER = "4111111111111111";
     private static final String MASKED = "****1111";
     private static final AtomicInteger NOTICES = new AtomicInteger();
+    private static final List<String> SEEN = new CopyOnWriteArrayList<>();
     private static volatile boolean maskFails;
     private static App app;
     private static App without;
@@ -173,6 +180,41 @@ class ReplaysTest {
         }
     }
 
+    static class CardStep {
+        @Autowired Cards cards;
+
+        @Transactional
+        @IdempotentStep("card")
+        public String replaced(String item) {
+            return cards.add(item).number;
+        }
+    }
+
+    static class Checkout {
+        @Autowired CardStep step;
+
+        @Idempotent(bizType = "checkout", keyExpression = "#item", steps = "card")
+        public void open(String item) {
+            SEEN.add(step.replaced(item));
+            if (SEEN.size() == 1) {
+                throw new NotExecutedException("the bank is closed");
+            }
+        }
+
+        @Idempotent(bizType = "resolved", keyExpression = "#item", effects = Effects.EXTERNAL, outcomeResolver = "bank")
+        public String replaced(String item) {
+            throw new OutcomeUnknownException("the bank did not reply");
+        }
+    }
+
+    @Component("bank")
+    static class Bank implements IdempotentOutcomeResolver {
+        @Override
+        public Finding resolve(Question question) {
+            return Finding.happened(NUMBER);
+        }
+    }
+
     @Controller
     static class Pages {
         @Autowired Cards cards;
@@ -266,7 +308,8 @@ class ReplaysTest {
     }
 
     private static App startWith(String enabled) {
-        App started = App.start(List.of(Cards.class, Pages.class, Masks.class, Cipher.class, Notifier.class), enabled,
+        App started = App.start(List.of(Cards.class, CardStep.class, Checkout.class, Bank.class, Pages.class,
+                        Masks.class, Cipher.class, Notifier.class), enabled,
                 "nebis.idempotent.effects=database", App.NO_FAILURES, "nebis.idempotent.service=replays",
                 "nebis.idempotent.scope=" + Scope.PUBLIC, "nebis.idempotent.record-expire-hours=24");
         started.bean(SqlSession.class).getConfiguration().addMapper(Rows.class);
@@ -311,6 +354,20 @@ class ReplaysTest {
     void anAspectMasksTheReplayOfATransactionalController() {
         assertAllSee("{\"number\":\"" + MASKED + "\"}",
                 (target, key) -> target.post("/card?item=" + key, "", KEY, key).body());
+    }
+
+    @Test
+    void anAspectMasksTheReplayOfAStep() {
+        assertThatThrownBy(() -> app.bean(Checkout.class).open(item)).isInstanceOf(NotExecutedException.class);
+        app.bean(Checkout.class).open(item);
+        assertThat(SEEN).containsExactly(MASKED, MASKED);
+        assertThat(rows()).hasSize(1);
+    }
+
+    @Test
+    void anAspectMasksTheValueOfAResolver() {
+        assertThatThrownBy(() -> app.bean(Checkout.class).replaced(item)).isInstanceOf(OutcomeUnknownException.class);
+        assertThat(app.bean(Checkout.class).replaced(item)).isEqualTo(MASKED);
     }
 
     @Test
