@@ -13,7 +13,7 @@
 
 namespace nebis::test {
 
-/// An engine that is configured in YAML, with one operation on a MySQL data source.
+/// An engine that is configured in YAML, with one operation on a MySQL data source. Each table has its own service.
 class MysqlService {
 public:
     /// `settings` are further entries of the `idempotent` section, each followed by a comma.
@@ -57,7 +57,7 @@ private:
         Engine::Parts parts;
         mysql::add_to(parts.drivers);
         parts.configuration =
-            "nebis: {idempotent: {" + settings + " table-name: " + table +
+            "nebis: {idempotent: {" + settings + " service: " + table + ", table-name: " + table +
             ", key-from-header: Idempotency-Key, scope: public, local-cache-millis: 0, budget-millis: 8000, "
             "lock-expire-millis: 30000, lock: {driver: none}, datasources: {primary: {driver: mysql, address: '" +
             address +

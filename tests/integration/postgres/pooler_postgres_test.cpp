@@ -141,7 +141,7 @@ TEST(PgBouncer, a_body_that_leaves_its_transaction_does_not_run_again) {
     const AtomicBench bench(pooled_server().options(), pooled_server().address(backend));
     for (const std::string claim : {"before", "inside"}) {
         const Engine engine = Deployment(pooled_server().address(), bench.table().name(), "username: app",
-                                         ", operations: {order: {claim: " + claim + "}}")
+                                         ", service: leaving, operations: {order: {claim: " + claim + "}}")
                                   .start()
                                   .value();
         for (const std::string end : {"COMMIT", "ROLLBACK", "ROLLBACK AND CHAIN"}) {
