@@ -141,11 +141,11 @@ abstract class InsideCases {
     }
 
     @Test
-    void aRepeatReachesNoAdviceOrTransaction() throws Exception {
+    void aRepeatPassesTheAdviceAndDoesNotRun() throws Exception {
         String receipt = send();
-        Transfers.NEXT_ADVICE.set(call -> "the advice ran");
         for (ConfigurableApplicationContext instance : instances) {
-            assertThat(instance.getBean(Transfers.class).send(key, 1)).isEqualTo(receipt);
+            Transfers.NEXT_ADVICE.set(call -> "masked " + call.proceed());
+            assertThat(instance.getBean(Transfers.class).send(key, 1)).isEqualTo("masked " + receipt);
             assertProblem("mismatch", () -> instance.getBean(Transfers.class).send(key, 2));
         }
         assertStored(1, Status.SUCCESS);

@@ -10,6 +10,8 @@ import io.nebis.spring.rpc.RpcRequest;
 import io.nebis.spring.web.InboundRequest;
 import java.util.List;
 import java.util.Set;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
 
 /**
  * Tells the engine who makes a call. A known caller has its own keys. Any other caller shares them, so that a retry
@@ -19,6 +21,8 @@ import java.util.Set;
 public final class CallerScope {
     /** What calls the method. */
     public enum Entry { CONTROLLER, LISTENER, SERVICE, SERVICE_WITH_MESSAGE }
+
+    private static final Log LOG = LogFactory.getLog(CallerScope.class);
 
     private final String operationName;
     private final Callers callers;
@@ -110,12 +114,13 @@ public final class CallerScope {
     }
 
     private IdempotentException lostCaller() {
-        return new IdempotentException("misconfigured", "operation '" + operationName + "' has the scope "
+        String problem = "operation '" + operationName + "' has the scope "
                 + (perCaller ? "caller" : "tenant") + ", but the thread '" + Thread.currentThread().getName()
                 + "' has neither a " + (perCaller ? "caller" : "tenant") + " nor a request. It was not executed, "
                 + "because it could get another caller's result. Call it on the request's thread, or on a "
                 + "ThreadPoolTaskExecutor that is a bean. If it acts for nobody, wrap the call in "
-                + "IdempotentJob.run(() -> ...), or the Mono in IdempotentMonos.asJob(...), which keeps its records",
-                0, null, null);
+                + "IdempotentJob.run(() -> ...), or the Mono in IdempotentMonos.asJob(...), which keeps its records";
+        LOG.error(problem); // nobody may ask for the result of a pool's task
+        return new IdempotentException("misconfigured", problem, 0, null, null);
     }
 }

@@ -279,8 +279,9 @@ final class RequestBuilder {
             }
             addMessageForms(request, invocation, keyIsContent || keyIsAllParameters);
         } catch (IOException e) {
-            throw misconfigured(invocation, "its arguments cannot be hashed; mark the fields that form a cycle or are "
-                    + "not data as transient or @JsonIgnore", e);
+            throw misconfigured(invocation, "its arguments cannot be hashed; pass ids or a form in place of entities "
+                    + "that refer to each other, or mark the fields that form a cycle or are not data as @JsonIgnore",
+                    e);
         } catch (EvaluationException e) {
             throw misconfigured(invocation, "its key expression failed: " + e.getMessage(), e);
         }

@@ -42,6 +42,8 @@ final class AtomicAttempt {
     private final InsideClaim claim;
     private RecordState state = RecordState.CLAIMED;
     private boolean ownsTransaction;
+    /** The transaction that a failure of the method has marked for a rollback, or null. */
+    private TransactionStatus failed;
     /** Gives the value that the method has returned, or is null. */
     private Supplier<Object> returned;
 
@@ -222,6 +224,11 @@ final class AtomicAttempt {
             throw refusal("is not running in a transaction of its DataSource. Use proxy-based transaction management "
                     + "with synchronization");
         }
+        if (status == failed) {
+            // Spring would roll it back in silence, and the caller would get the second try's value.
+            throw new IdempotentException(describe("was retried inside its failed transaction. Give the retry advice "
+                    + "@Order(2000), so that each try has its own transaction."));
+        }
         if (!status.isNewTransaction()) {
             checkCallersTransaction();
         }
@@ -320,6 +327,7 @@ final class AtomicAttempt {
 
     private void rollBack(TransactionStatus status) {
         status.setRollbackOnly();
+        failed = status;
         noteRollback(status);
     }
 

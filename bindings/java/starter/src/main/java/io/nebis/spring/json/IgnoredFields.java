@@ -2,6 +2,7 @@
 package io.nebis.spring.json;
 
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import io.nebis.spring.support.Wrappers;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
@@ -65,7 +66,11 @@ public final class IgnoredFields extends ArgumentWalk {
         return !ArgumentSubstitutes.isLeftOut(container.getClass());
     }
 
-    private void add(String path, Field field, Object value) {
+    /** An object, such as the parent of an entity, counts by its id. */
+    private void add(String path, Field field, Object given) {
+        Object id = given == null || BeanUtils.isSimpleValueType(given.getClass()) ? null
+                : Wrappers.property(given, "getId");
+        Object value = id != null ? id : given;
         Noise inside = noise;
         for (String level : path.split("/")) {
             inside = inside.in(level);
