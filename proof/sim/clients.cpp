@@ -174,7 +174,7 @@ void Clients::ask(const std::vector<Wish*>& wishes, Dice& dice, Nanos patience, 
     std::vector<BatchItem> items;
     std::vector<bool> is_first;
     for (Wish* const wish : wishes) {
-        is_first.push_back(!std::exchange(wish->asked, true));
+        is_first.push_back(wish->calls++ == 0);
         const bool changed = !settling && dice.percent(static_cast<std::uint64_t>(world_.plan.other_payload));
         proof::Call call;
         call.logical = changed ? wish->other : wish->logical;
@@ -230,7 +230,9 @@ void Clients::ask(const std::vector<Wish*>& wishes, Dice& dice, Nanos patience, 
         proof::KeyHistory& history = world_.evidence.of(wishes[i]->trace_id);
         if (replies->answers[i]) {
             take_down(*replies->answers[i], history.atomic || unlisted_is_harmless_, call);
-            const bool refused = call.said == Said::unavailable || call.said == Said::in_progress;
+            // A duplicate may overtake the first call, which is then rightly told that its key is in progress.
+            const bool refused =
+                call.said == Said::unavailable || (call.said == Said::in_progress && wishes[i]->calls == 1);
             world_.evidence.refusals += refused && is_first[i] ? 1 : 0;
             call.told_only = answers_may_be_too_large_ && replies->answers[i]->response.tombstone;
         }

@@ -30,7 +30,7 @@ private:
         std::string key;
         std::string trace_id;
         std::string logical, other;
-        bool asked = false;
+        std::uint64_t calls = 0;
         bool answered = false;
     };
 

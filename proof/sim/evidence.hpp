@@ -54,7 +54,7 @@ struct Evidence {
     proof::Circumstances circumstances;
     Troubles troubles{};
     std::uint64_t commits = 0;
-    std::uint64_t refusals = 0;        ///< first calls with a key that got "unavailable" or "in progress"
+    std::uint64_t refusals = 0;        ///< first calls that got "unavailable", or "in progress" without a duplicate
     std::uint64_t most_sessions = 0;   ///< that one instance had on the store's server at the same time
     std::set<char> formats;            ///< of the answers that were written into the table
     std::set<int> schemes;             ///< of the request hashes there
