@@ -139,7 +139,7 @@ class ReplaysTest {
         }
 
         @Transactional
-        @Idempotent(bizType = "create", keyExpression = "#order.item")
+        @Idempotent(bizType = "createRow", keyExpression = "#order.item")
         public void create(Purchase order) {
             order.password = "hashed";
             session.getMapper(Rows.class).insert(order);
@@ -237,7 +237,7 @@ class ReplaysTest {
 
         @PostMapping("/view")
         @Transactional
-        @Idempotent(bizType = "view", keyFromHeader = KEY)
+        @Idempotent(bizType = "replayedView", keyFromHeader = KEY)
         public String view(@RequestParam String item, Model model) {
             cards.add(item);
             model.addAttribute("visit", "booked " + item);
