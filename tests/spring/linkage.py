@@ -69,6 +69,8 @@ def libraries(boot_version: str, folder: Path, rocketmq_version: str | None = No
     """Returns the jars of the starter's dependencies, in the versions that this Boot selects. It has no RocketMQ."""
     declared = re.findall(r"<dependency>.*?</dependency>", (ROOT / "bindings/java/starter/pom.xml").read_text(), re.S)
     dependencies = "".join(one for one in declared if "<scope>test</scope>" not in one)
+    properties = dict(re.findall(r"<([\w.-]+\.version)>([^<]+)<", (ROOT / "bindings/java/pom.xml").read_text()))
+    dependencies = re.sub(r"\$\{([^}]+)}", lambda name: properties.get(name[1], name[0]), dependencies)
     if rocketmq_version:
         dependencies = re.sub(r"(rocketmq-spring-boot</artifactId>\s*<version>)[^<]+", rf"\g<1>{rocketmq_version}",
                               dependencies)
