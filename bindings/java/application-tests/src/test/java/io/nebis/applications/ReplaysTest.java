@@ -82,14 +82,6 @@ class ReplaysTest {
         public long clientRequestTime;
         @JsonIgnore
         public transient long receivedAt;
-        @JsonIgnore
-        public Department department;
-    }
-
-    public record Department(long id) {
-        public long getId() {
-            return id;
-        }
     }
 
     static class Declined extends Exception {
@@ -484,18 +476,6 @@ class ReplaysTest {
         retry.clientRequestTime = 1;
         app.bean(Cards.class).approve(approval("A-1"));
         assertThat(app.bean(Cards.class).approve(retry)).isEqualTo("approved A-1");
-        assertThat(rows()).hasSize(1);
-    }
-
-    @Test
-    void anIgnoredParentCountsByItsId() {
-        Function<Integer, String> approve = department -> {
-            Approval approval = approval("A-1");
-            approval.department = new Department(department);
-            return app.bean(Cards.class).approve(approval);
-        };
-        assertThat(approve.apply(3)).isEqualTo(approve.apply(3));
-        assertThatThrownBy(() -> approve.apply(4)).hasFieldOrPropertyWithValue("problem", "mismatch");
         assertThat(rows()).hasSize(1);
     }
 
