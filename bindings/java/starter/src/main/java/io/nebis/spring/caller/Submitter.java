@@ -46,7 +46,7 @@ final class Submitter {
 
     /**
      * Returns null unless this thread runs a task for its submitter. A task that serves a request of its own or runs a
-     * listener's container does not, whoever has started it.
+     * listener's container does not, even if a request has started it.
      */
     static Submitter of(InboundRequest own) {
         Submitter current = CURRENT.get();

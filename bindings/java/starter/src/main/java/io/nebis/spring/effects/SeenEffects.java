@@ -58,7 +58,7 @@ public final class SeenEffects {
         });
     }
 
-    /** Counts an effect that nothing can stop any more. */
+    /** Counts an effect that can no longer be stopped. */
     public void addPast(String effect) {
         run(() -> first = count++ == 0 ? effect : first);
     }

@@ -158,7 +158,7 @@ public final class ExecutorHook implements BeanPostProcessor, SmartInitializingS
         }
     }
 
-    /** Whoever drops a task cancels it if it is a future, so that nobody waits for ever. */
+    /** A pool cancels a dropped task if it is a future, so that no caller waits for ever. */
     private static final class CarriedFuture extends FutureTask<Void> {
         private final FutureTask<?> task;
 
