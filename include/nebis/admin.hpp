@@ -110,6 +110,8 @@ struct RecordView {
     std::vector<Header> forwarded = {};
     /// Set by `Admin::show`: an operator gave it its response, which `Admin::settle` can replace. False for a step.
     bool correctable = false;
+    /// The method's own transaction has rolled back, or may have. See `Resolution::rows_repaired`.
+    bool rows_missing = false;
 
     bool is_unfinished() const noexcept { return progress && progress->unfinished; }
     bool awaits_acknowledgement() const noexcept { return standing && !is_final(record.status); }
@@ -193,7 +195,7 @@ public:
 /// **Threads**: safe; a cheap handle. **Time**: every call blocks, for at most a few steps of 5 s each.
 /// **Errors**: the store's; `unsupported` for a store without AdminStore; `admin_tables_missing` before the migration,
 /// except from `list`, `search`, `show`, `operations` and `status`; and `rejected_input` with the code
-/// "record-not-found", "reason-missing", "no-resolver" or "invalid".
+/// "record-not-found", "reason-missing", "no-resolver", "rows-missing" or "invalid".
 class Admin {
 public:
     explicit Admin(Engine engine);

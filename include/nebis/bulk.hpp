@@ -96,6 +96,7 @@ struct Request {
     /// What the operator has checked: rows that are no payment of an unknown outcome, as "12", "12-15" or "Sheet!12",
     /// and the ids of successful records that do not belong in the file. See `Balance::Item::name`.
     std::vector<std::string> explained = {};
+    bool rows_repaired = false;  ///< `Resolution::rows_repaired` for all records that happened
 };
 
 /// What will be or was done about one record, or one row of the file.
@@ -106,9 +107,9 @@ struct Row {
         unmatched,  ///< no record was found. Code: "no-record"
         /// Left alone, and the operator should look. Codes: "ambiguous", "altered-value", "bad-row", "bad-outcome",
         /// "bad-response", "conflict", "mentioned", "other-amount", "stale", "still-running", "open", "no-resolver",
-        /// and "handled-before": it ran again after an operator freed its key, or an operator settled it and this is a
-        /// purge; also the codes of `Balance::Hold`. In a summary: "stale", "undecided", "unanswered", "failed",
-        /// "uncertain".
+        /// "rows-missing", and "handled-before": it ran again after an operator freed its key, or an operator settled
+        /// it and this is a purge; also the codes of `Balance::Hold`. In a summary: "stale", "undecided", "unanswered",
+        /// "failed", "uncertain".
         problem,
     };
     State state = State::ready;

@@ -21,13 +21,16 @@ class Execution {
 public:
     explicit Execution(std::shared_ptr<runtime::ExecutionState> state) : state_(std::move(state)) {}
 
-    /// The idempotency key as the client sent it or the generator made it. Never log it. In a step, it is 32 hex digits
-    /// that are the same in every attempt, to pass to another system as its key.
+    /// The idempotency key as the client sent it or the generator made it. Never log it. In a step, it is the
+    /// `provider_key`.
     const std::string& key() const noexcept;
     const std::string& operation() const noexcept;
-    /// The record's primary key (column `trace_id`), made from the scope, the operation and the key. Outside a step,
-    /// pass this to another system as its key, because two users may choose the same `key()`.
+    /// The record's primary key (column `trace_id`), made from the scope, the operation and the key.
     const std::string& trace_id() const noexcept;
+    /// The 32 hex digits to send to another system as its idempotency key or reference. They stay the same until the
+    /// request is known to have had no effect. A resolver gets them as `Record::provider_key`.
+    /// Throws `IdempotentException` in an `atomic` handler whose key is its content; call the provider in a step.
+    std::string provider_key() const;
     /// The attempt number on this record, starting at 1.
     std::uint32_t attempt() const noexcept;
     /// The record's version, which grows with every take-over. A resource that remembers the highest token it has seen

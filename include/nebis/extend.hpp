@@ -69,10 +69,13 @@ struct Resolution {
     };
     Kind kind = Kind::dont_know;
     Response response;
+    /// Confirms that the application's own rows show the effect. A record with `RecordView::rows_missing` is not
+    /// settled as `happened` without it.
+    bool rows_repaired = false;
 };
 
 /// Finds the real outcome in your own data, for `on-unknown: ask`. Only one instance at a time calls it for a record.
-/// It may block, but must return by `deadline`.
+/// It may block, but must return by `deadline`. Look the effect up under `record.provider_key`.
 class OutcomeResolver {
 public:
     virtual ~OutcomeResolver() = default;

@@ -69,6 +69,8 @@ struct Record {
     std::optional<Response> response;  ///< for SUCCESS and REJECTED
     std::string outcome_ref;           ///< `hooked`: the coordinator's transaction id
     StoreMillis now = 0;               ///< the store's clock when the row was read; not a column
+    /// For resolvers and operators: the `Execution::provider_key` of an open record's attempt; not a column.
+    std::string provider_key = {};
 };
 
 // ---- begin
