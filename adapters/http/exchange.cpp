@@ -115,7 +115,8 @@ Response Exchange::State::keep(Response reply) {
     remove_reserved_headers(reply.headers, presentation->replayed_header);
     Reply seen{reply.status, std::move(reply.body), std::move(reply.headers)};
     auto certainty = presentation->certainty ? presentation->certainty(seen) : certainty_with_retry_after(seen);
-    const bool rolls_back = rolls_back_errors && seen.status >= 400 && !stated_outcome(seen.headers);
+    const bool fails = seen.status >= 400 || find_header(seen.headers, base::returned_failure_header) != nullptr;
+    const bool rolls_back = rolls_back_errors && fails && !stated_outcome(seen.headers);
     // The text of a refusal cannot hold a NUL byte.
     const bool can_be_refusal = seen.status < 500 && !reply.tombstone && seen.body.find('\0') == std::string::npos;
     if (rolls_back && !can_be_refusal) certainty = Certainty::not_executed;

@@ -117,6 +117,7 @@ private:
         WatchedRunner(Batch& batch, std::size_t index)
             : batch_(batch), index_(index), runner_(batch.state_.handler.runner()) {}
         bool serves(const Store& store) const noexcept override { return runner_->serves(store); }
+        Result<void> check_steps(const Store& store) const override { return runner_->check_steps(store); }
         AtomicReport run(const AtomicClaim& claim, Execution& execution, const Body& body, Deadline deadline) override {
             AtomicReport report;
             try {

@@ -4,6 +4,7 @@
 #include "inputs.hpp"
 #include "runtime/attempt/step_run.hpp"
 #include "runtime/call/call.hpp"
+#include "step_transaction.hpp"
 
 namespace nebis::c {
 namespace {
@@ -20,6 +21,7 @@ nebis_status advance(nebis_call& call, CallStage stage) {
 }
 
 CallStage end_transaction(nebis_call& call, const BlockingCall::End& end) {
+    if (call.has_steps) return end_with_steps(call, end);
     return call.atomic ? call.atomic->end(end) : call.blocking->end(end);
 }
 
@@ -34,6 +36,7 @@ OwnedCall begin_call(const nebis_operation& operation, Request request) {
     made->open = operation.open;
     made->own_coordinator = operation.own_coordinator;
     made->own_transaction = operation.own_coordinator || operation.runner;
+    made->has_steps = !operation.policy.steps.empty();
     made->blocking = std::make_shared<BlockingCall>(made->own_coordinator ? &made->open->pool : nullptr);
     if (operation.runner) made->atomic.emplace(*made->blocking, operation.claims);
     advance(*made, made->blocking->start(made->open->engine, operation.operation, std::move(request),
@@ -196,7 +199,7 @@ nebis_status nebis_prepare(nebis_call* call, const nebis_result* result, const n
     if (statement) *statement = nullptr;
     if (!call || !result || (!statement && !call->own_coordinator))
         return api::misuse("nebis_prepare: an argument is null");
-    if (!call->own_transaction || call->held) return api::misuse("nebis_prepare: end this call with nebis_finish");
+    if (!call->has_transaction()) return api::misuse("nebis_prepare: end this call with nebis_finish");
     if (call->stage != api::CallStage::running || call->http_failure)
         return api::misuse(
             "nebis_prepare: call it once, after nebis_begin, nebis_claim or nebis_join_transaction let you run");
@@ -208,6 +211,8 @@ nebis_status nebis_prepare(nebis_call* call, const nebis_result* result, const n
         api::HandlerResult ended = api::result_of(known, call->open->presentation, call->first_caller);
         call->http_failure = ended.failure;
         if (ended.failure) return api::fail(NEBIS_ROLL_BACK, "the HTTP status is not final; roll the transaction back");
+        if (call->has_steps)
+            return api::advance(*call, api::prepare_with_steps(*call, std::move(ended.response), *statement));
         const nebis_status status =
             api::advance(*call, call->atomic ? call->atomic->prepare(std::move(ended.response))
                                              : call->blocking->prepare(std::move(ended.response)));
@@ -218,8 +223,7 @@ nebis_status nebis_prepare(nebis_call* call, const nebis_result* result, const n
 
 nebis_status nebis_end_transaction(nebis_call* call, nebis_ending ending, const nebis_result* failure) {
     if (!call) return api::misuse("nebis_end_transaction: the call is null");
-    if (!call->own_transaction || call->held)
-        return api::misuse("nebis_end_transaction: end this call with nebis_finish");
+    if (!call->has_transaction()) return api::misuse("nebis_end_transaction: end this call with nebis_finish");
     if (call->stage == api::CallStage::done) return NEBIS_OK;  // it ran without a record, or lost its claim
     if (call->was_forked()) return api::forked();
     return api::guarded([&] {
@@ -228,8 +232,14 @@ nebis_status nebis_end_transaction(nebis_call* call, nebis_ending ending, const 
             if (const nebis_status status = api::read_input("nebis_end_transaction", failure, known)) return status;
         if (ending == NEBIS_COMMITTED && call->stage != api::CallStage::may_commit) {
             const char* const what = "the transaction was committed although nebis_prepare had not allowed it";
+            if (call->has_steps) call->execution().value().state()->steps->set_own_effect(true);
             api::advance(*call, api::end_transaction(*call, {NEBIS_UNDECIDED, api::unknown_outcome(what)}));
             return api::misuse(what);
+        }
+        const bool has_value = failure && known.certainty == NEBIS_DONE && ending == NEBIS_ROLLED_BACK;
+        if (call->has_steps && has_value && call->stage == api::CallStage::running && !call->http_failure) {
+            api::HandlerResult ended = api::result_of(known, call->open->presentation, call->first_caller);
+            return api::advance(*call, api::end_with_steps(*call, {ending, ended.failure}, std::move(ended.response)));
         }
         std::exception_ptr reason =
             call->http_failure ? call->http_failure : api::failure_of(known, *call->open->presentation, ending);

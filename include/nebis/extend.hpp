@@ -136,7 +136,8 @@ struct AtomicReport {
     /// `Store::hold_mark`, if the body may have effects that a rollback does not undo. A failure with an
     /// unknown outcome then blocks the key.
     std::string_view hold_mark = {};
-    bool held = false;  ///< `rolled_back`: the runner has committed the record as UNKNOWN, with the hold mark
+    bool held = false;         ///< `rolled_back`: the runner has committed the record as UNKNOWN, with the hold mark
+    bool left_writes = false;  ///< `rolled_back`: the runner has found that some of the body's writes may remain
 };
 
 /// The input of a TransactionRunner for one attempt.
@@ -144,6 +145,9 @@ struct AtomicClaim {
     bool inside = false;  ///< `claim: inside`: the runner inserts the record that `begin` describes
     /// Run a plain transaction without a record (observe mode, `enabled: false`, `on-store-failure: allow`).
     bool unprotected = false;
+    /// The body calls steps, which write the record on other connections. Lock it only for the finish, and write
+    /// nothing after a rollback.
+    bool has_steps = false;
     BeginRequest begin;         ///< its views are valid until `run` returns
     std::uint64_t version = 0;  ///< the record's version, for `claim: before`
     Owner owner;
@@ -170,6 +174,9 @@ public:
     virtual bool serves(const Store& store) const noexcept = 0;
     /// False if the runner cannot insert the record. An operation with `claim: inside` is then refused at registration.
     virtual bool can_claim() const noexcept { return true; }
+    /// Succeeds if the runner follows `AtomicClaim::has_steps`. Otherwise an operation with steps is refused at
+    /// registration, with the error's message and hint.
+    virtual Result<void> check_steps(const Store& store) const;
 };
 
 /// The options of a store's `finish_in`. A field that is left unset takes the operation's value.

@@ -25,7 +25,9 @@ public:
 
     std::vector<Contradiction> for_request() && {
         check_names();
-        require(op_.mode, Mode::execute, "mode", "a request with steps has the mode execute", "set it on a step");
+        require(op_.mode, Mode::execute, "mode", "a request with steps has the mode execute",
+                "remove the setting; a handler that is bound to a database still commits with its record");
+        require(op_.claim, Claim::before, "claim", "a request with steps is claimed before its first step");
         require(op_.on_unknown, OnUnknown::hold, "on-unknown", "a request with steps resumes by itself",
                 "set on-unknown on the step that needs it");
         if (is_own("outcome-resolver") || op_.outcome_resolver.object)

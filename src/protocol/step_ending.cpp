@@ -31,10 +31,22 @@ RequestEnding ending_after_refusal(StepList steps, std::size_t source, bool is_f
     return {is_final ? as_handler_says : refusal_of_step};
 }
 
+/// True if a refusal or an undo has left nothing for which the request's rows would be missing.
+bool was_called_off(StepList steps) {
+    return (std::ranges::any_of(steps, was_declined) || std::ranges::any_of(steps, is_successful_undo)) &&
+           has_no_effect_left(steps);
+}
+
+/// True if the handler wanted to commit, so that a retry must get the chance to.
+bool owes_rows(const ExitFacts& exit) {
+    return exit.rows == Rows::in_doubt || (exit.rows == Rows::commit_failed && !exit.is_final);
+}
+
 /// The ending that the handler's exit asks for.
 RequestEnding wanted_ending(const RequestFacts& request, StepList steps, const ExitFacts& exit) {
     using enum RequestEnding::Kind;
-    if (!exit.threw) return {as_handler_says};
+    if (owes_rows(exit)) return {};
+    if (!exit.threw) return {exit.rows == Rows::kept || was_called_off(steps) ? as_handler_says : unfinished};
     // A refused refund must not end the request that it was to undo.
     if (request.callback_undoes)
         return {exit.is_final && exit.is_rejection && !exit.source ? as_handler_says : unfinished};
@@ -79,7 +91,8 @@ RequestEnding judge_exit(const RequestFacts& request, StepList steps, const Exit
     if (wants_to_end && !obstacle) return ending;
 
     const bool has_effects = may_have_effects(request, steps);
-    if (exit.threw && has_effects && is_fully_undone(request, steps)) return {undone};
+    if (exit.rows == Rows::in_doubt) return {unfinished};
+    if (exit.threw && !owes_rows(exit) && has_effects && is_fully_undone(request, steps)) return {undone};
     const bool needs_operator = obstacle && obstacle->kind == StepObstacle::Kind::undo_refused && request.acted;
     if (wants_to_end || (needs_operator && !has_open_step(steps))) ending.obstacle = obstacle;
     const bool callback_waits =

@@ -60,6 +60,14 @@ StepVerdict judge_end(const RequestFacts& request, StepList steps);
 
 // ---- step_ending.cpp
 
+/// What has become of the rows that a request commits together with its result.
+enum class Rows : std::uint8_t {
+    kept,           ///< they commit if the request may end, or it has none
+    rolled_back,    ///< by the handler
+    commit_failed,  ///< the handler has returned a value, and wanted to keep them
+    in_doubt,       ///< the reply to their commit is lost
+};
+
 /// How the request's handler has ended.
 struct ExitFacts {
     bool threw = false;
@@ -67,6 +75,7 @@ struct ExitFacts {
     bool is_rejection = false;               ///< it is a `Rejected`
     bool is_temporary = false;               ///< its type or a list says that a retry may succeed
     std::optional<std::size_t> source = {};  ///< the step whose exception it is or wraps
+    Rows rows = Rows::kept;
 };
 
 struct RequestEnding {

@@ -10,7 +10,7 @@ nebis_core_part(runtime
             call/delivery.cpp call/handler_actions.cpp call/hosted_attempt.cpp call/out_of_resources.cpp call/previous_keys.cpp
             call/request_log.cpp call/request_report.cpp call/senders.cpp call/simulated_crash.cpp call/step_actions.cpp
             call/failure_record.cpp call/mark_actions.cpp call/wait_actions.cpp call/parts/answer_builder.cpp call/parts/attempt_result.cpp
-            call/parts/correction.cpp call/parts/flight_member.cpp call/parts/handler_runner.cpp
+            call/parts/commit_part.cpp call/parts/correction.cpp call/parts/flight_member.cpp call/parts/handler_runner.cpp
             call/parts/quota_ticket.cpp call/parts/request_hasher.cpp call/parts/request_snapshot.cpp
             call/parts/observer.cpp call/parts/resume_part.cpp call/parts/step_part.cpp call/parts/unprotected.cpp
             context/handler_checks.cpp context/operation_state.cpp context/previous_key.cpp context/shard_map.cpp

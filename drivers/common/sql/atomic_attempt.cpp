@@ -17,7 +17,7 @@ AtomicReport claim_failed(Error error) {
 }  // namespace
 
 std::optional<AtomicReport> AtomicAttempt::claim() {
-    if (!claim_.unprotected) return claim_.inside ? claim_inside() : claim_before();
+    if (!claim_.unprotected && !claim_.has_steps) return claim_.inside ? claim_inside() : claim_before();
     if (auto started = transaction_.start(); !started) return claim_failed(std::move(started).error());
     return {};
 }

@@ -36,7 +36,7 @@ public:
         }
     };
 
-    /// For an unprotected attempt, which has no record.
+    /// For an attempt that has no record, or whose steps must be able to write it.
     virtual Result<void> start() = 0;
     /// `claim: before`: locks the attempt's row. False if the row no longer belongs to the attempt.
     virtual Result<bool> lock() = 0;

@@ -87,6 +87,7 @@ private:
         Script script;
         transaction_->write_start(script);
         transaction_->write_body(script, left());
+        if (claim_.has_steps) write_idle_timeout(script, left());  // it is idle while a step waits for its provider
         if (auto started = connection_->run(script, bounded()); !started) return std::move(started).error();
         return {};
     }
@@ -202,6 +203,7 @@ private:
         Script script;
         CommitLocks locks;
         if (!claim_.unprotected) locks.add(std::span(&request, 1));
+        if (claim_.has_steps) write_holding(script);
         transaction_->write_after_body(script, locks);
         std::optional<std::size_t> update;
         if (!claim_.unprotected) update = write_finish(script, quoted_, request);
@@ -257,11 +259,13 @@ private:
         if (find_remains()) {
             report = ended(Kind::rolled_back, remains_);
             report.failure = std::make_exception_ptr(OutcomeUnknown(remains_->text()));
+            report.left_writes = true;
         } else if (!driver::must_hold_key(claim_, report)) {
             return report;
         }
         allow_for_rollback();
-        if (!claim_.unprotected && connection_->usable() && (claimed || claim_again())) report.held = record_unknown();
+        const bool holds_key = !claim_.unprotected && !claim_.has_steps;
+        if (holds_key && connection_->usable() && (claimed || claim_again())) report.held = record_unknown();
         connection_->spend();
         return report;
     }
@@ -311,6 +315,8 @@ public:
         const Options &here = pool_->options(), &there = ours->options();
         return here.addresses == there.addresses && here.database == there.database;
     }
+
+    Result<void> check_steps(const Store&) const override { return {}; }
 
 private:
     std::shared_ptr<detail::Pool> pool_;

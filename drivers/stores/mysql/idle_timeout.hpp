@@ -3,6 +3,8 @@
 
 #include "client/script.hpp"
 
+#include <algorithm>
+#include <chrono>
 #include <string_view>
 
 /// By default the server waits hours for an idle client, and an unreachable client would keep its row locks and named
@@ -22,6 +24,11 @@ inline void write_writable_check(Script& script) { script.open("SET ").sql(only_
 
 inline void write_holding(Script& script) {
     script.open("SET ").sql(while_holding).sql(",").sql(only_if_writable).close();
+}
+
+inline void write_idle_timeout(Script& script, std::chrono::milliseconds longest) {
+    const std::int64_t seconds = std::chrono::ceil<std::chrono::seconds>(longest).count();
+    script.open("SET wait_timeout=").number(std::max<std::int64_t>(seconds, 1)).close();
 }
 
 inline void write_open(Script& script) {

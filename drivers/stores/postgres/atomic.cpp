@@ -81,8 +81,9 @@ private:
 
     Result<void> start() override {
         const Params left = time_left();
-        auto rows = connection_->go_on(
-            {{Sql::open_atomic}, {Sql::guard}, {Sql::body_settings, &left}, {Sql::save_body}}, bounded());
+        const Sql settings = claim_.has_steps ? Sql::steps_settings : Sql::body_settings;
+        auto rows =
+            connection_->go_on({{Sql::open_atomic}, {Sql::guard}, {settings, &left}, {Sql::save_body}}, bounded());
         if (!rows) return std::move(rows).error();
         return {};
     }
@@ -261,7 +262,8 @@ private:
         // caller gets `OutcomeUnknown`.
         extend_deadline();
         AtomicReport report = ended(Kind::rolled_back, driver::body_ended_it());
-        if (!claim_.unprotected && connection_->usable()) {
+        report.left_writes = true;
+        if (!claim_.unprotected && !claim_.has_steps && connection_->usable()) {
             const bool claimed = !attempt_.claim();
             report.held = claimed && commit(Sql::release_body, finished_row(RecordStatus::unknown, {})).has_value();
             if (!report.held) roll_back();
@@ -302,6 +304,8 @@ public:
         const Options &here = pool_->options(), &there = ours->options();
         return here.addresses == there.addresses && here.database == there.database && here.username == there.username;
     }
+
+    Result<void> check_steps(const Store&) const override { return {}; }
 
 private:
     std::shared_ptr<detail::Pool> pool_;

@@ -234,6 +234,10 @@ constexpr std::array texts{
          "$2::text, true), set_config('enable_seqscan', 'off', true)"},
     Text{"own_settings", "SELECT $own_settings"},
     Text{"body_settings", "SELECT $body_timeouts, $business_plans"},
+    // The transaction is idle while a step waits for its provider.
+    Text{"steps_settings",
+         "SELECT $body_timeouts, $business_plans, set_config('idle_in_transaction_session_timeout', $1::int8::text, "
+         "true)"},
     // Waits for the advisory lock that `insert_new` only tries. Once it is held, the previous holder's transaction has
     // ended and the insert need not wait. The WHERE clause runs first and sets the timeouts. They limit this wait, and
     // the insert's wait for a session that inserts without the lock.

@@ -52,6 +52,7 @@ enum class Sql : std::uint8_t {
     own_identity,
     own_settings,
     body_settings,
+    steps_settings,
     wait_for_key,
     insert_mine,
     lock_mine,

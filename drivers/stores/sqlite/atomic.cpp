@@ -319,6 +319,12 @@ public:
         return ours && ours->file().same_as(*file_);
     }
 
+    Result<void> check_steps(const Store&) const override {
+        return Error(ErrorKind::misconfigured, "SQLite has one writer, and a step must commit meanwhile", {},
+                     "call the steps outside a transaction and write the rows in an atomic step, or use PostgreSQL, "
+                     "MariaDB or MySQL");
+    }
+
 private:
     std::shared_ptr<detail::File> file_;
 };

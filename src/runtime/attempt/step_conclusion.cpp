@@ -67,21 +67,30 @@ std::optional<std::size_t> StepRun::source_of(const std::exception_ptr& thrown,
     return std::nullopt;
 }
 
+Classification StepRun::classify_exit(const std::exception_ptr& thrown, protocol::Rows rows) const {
+    if (!thrown) return {RecordStatus::success, {}};
+    Classification listed = classify(settings_, thrown);
+    // The rows are gone, even if a classifier reports success.
+    if (listed.status == RecordStatus::success && rows != protocol::Rows::kept) return {RecordStatus::fail, {}};
+    return listed;
+}
+
 StepRun::Conclusion StepRun::conclude_by_rules(const std::exception_ptr& thrown, bool returned_failure,
-                                               const Request* request) {
+                                               protocol::Rows rows, const Request* request) {
     using enum protocol::RequestEnding::Kind;
     FailureDescription failure = thrown ? describe_failure(settings_, thrown) : FailureDescription();
-    Classification listed = thrown ? classify(settings_, thrown) : Classification{RecordStatus::success, {}};
+    Classification listed = classify_exit(thrown, rows);
     const protocol::ExitFacts exit{.threw = thrown != nullptr,
-                                   .is_final = is_terminal(listed.status),
+                                   .is_final = thrown && is_terminal(listed.status),
                                    .is_rejection = failure.is_rejection,
                                    .is_temporary = failure.is_temporary,
-                                   .source = thrown ? source_of(thrown, failure) : std::nullopt};
+                                   .source = thrown ? source_of(thrown, failure) : std::nullopt,
+                                   .rows = rows};
     std::vector<protocol::StepFacts> steps = step_facts();
     for (std::size_t i = 0; i < steps.size(); ++i) steps[i].lost_its_type = has_lost_its_type(i, failure);
 
     protocol::RequestFacts facts = request_facts();
-    facts.fails = returned_failure || listed.status != RecordStatus::success;
+    facts.fails = returned_failure || listed.status != RecordStatus::success || rows == protocol::Rows::rolled_back;
     const protocol::RequestEnding ending = protocol::judge_exit(facts, steps, exit);
     if (ending.ends() || ending.obstacle) note_action();
     switch (ending.kind) {
@@ -104,9 +113,10 @@ StepRun::Conclusion StepRun::conclude_by_rules(const std::exception_ptr& thrown,
     return {refusal_after_failure(std::move(failure), request)};
 }
 
-Classification StepRun::classify_without_record(const std::exception_ptr& thrown) const {
-    if (!thrown) return {RecordStatus::success, {}};
-    Classification listed = classify(settings_, thrown);
+Classification StepRun::classify_without_record(const std::exception_ptr& thrown, protocol::Rows rows) const {
+    if (rows == protocol::Rows::in_doubt) return {RecordStatus::unknown, {}};
+    if (!thrown) return {rows == protocol::Rows::commit_failed ? RecordStatus::fail : RecordStatus::success, {}};
+    Classification listed = classify_exit(thrown, rows);
     // A broad list of final exceptions also covers the error of a step that waits for its store or for an operator.
     const bool waits = !journal_.stop_reason.empty() || std::ranges::any_of(called_, [](const Called& called) {
         return called.ending.seen == Seen::unknown || called.ending.seen == Seen::not_started;
@@ -118,12 +128,13 @@ Classification StepRun::classify_without_record(const std::exception_ptr& thrown
     return {protocol::may_have_effects(request_facts(), step_facts()) ? RecordStatus::unknown : RecordStatus::fail, {}};
 }
 
-StepRun::Conclusion StepRun::conclude(const std::exception_ptr& thrown, bool returned_failure, const Request* request) {
-    if (thrown || returned_failure) declare_all();
+StepRun::Conclusion StepRun::conclude(const std::exception_ptr& thrown, bool returned_failure, protocol::Rows rows,
+                                      const Request* request) {
+    if (thrown || returned_failure || rows != protocol::Rows::kept) declare_all();
     const std::lock_guard lock(mutex_);
     closed_ = true;
-    Conclusion conclusion = has_record() ? conclude_by_rules(thrown, returned_failure, request)
-                                         : Conclusion{classify_without_record(thrown)};
+    Conclusion conclusion = has_record() ? conclude_by_rules(thrown, returned_failure, rows, request)
+                                         : Conclusion{classify_without_record(thrown, rows)};
     const RecordStatus status = conclusion.result.status;
     if (!is_terminal(status)) {
         if (journal_.own_effect) journal_.stop_reason = payload::own_effect_reason;
@@ -136,6 +147,17 @@ StepRun::Conclusion StepRun::conclude(const std::exception_ptr& thrown, bool ret
             standing_.push_back(journal_.entries[index]);
     }
     return conclusion;
+}
+
+void StepRun::forget_calls() {
+    const std::lock_guard lock(mutex_);
+    for (std::size_t i = 0; i < called_.size(); ++i) {
+        if (called_[i].ending.seen == Seen::running) continue;
+        called_[i] = new_call(journal_.entries[i].name, std::move(called_[i].found));
+        if (!has_record()) journal_.entries[i].state = State::not_started;  // there is nothing to replay
+    }
+    standing_.clear();
+    acted_ = interrupted_ = closed_ = false;
 }
 
 std::vector<StepRun::Entry> StepRun::standing_effects() const {

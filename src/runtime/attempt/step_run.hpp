@@ -154,8 +154,12 @@ public:
 
     // ---- the end of the attempt
 
-    /// Takes the handler's exception, or null if it returned. No step starts afterwards.
-    Conclusion conclude(const std::exception_ptr& thrown, bool returned_failure, const Request* request);
+    /// Takes the handler's exception, or null if it returned. No step starts afterwards. It may be called again if the
+    /// rows did not commit.
+    Conclusion conclude(const std::exception_ptr& thrown, bool returned_failure, protocol::Rows rows,
+                        const Request* request);
+    /// The handler runs again after a rollback, and is judged like a retry.
+    void forget_calls();
     /// The steps for which the concluded request must be listed.
     std::vector<Entry> standing_effects() const;
     /// Notes in the request's record that the attempt with this version lists them. It blocks.
@@ -212,8 +216,10 @@ private:
 
     // ---- step_conclusion.cpp
     std::optional<std::size_t> source_of(const std::exception_ptr& thrown, const FailureDescription& failure) const;
-    Classification classify_without_record(const std::exception_ptr& thrown) const;
-    Conclusion conclude_by_rules(const std::exception_ptr& thrown, bool returned_failure, const Request* request);
+    Classification classify_exit(const std::exception_ptr& thrown, protocol::Rows rows) const;
+    Classification classify_without_record(const std::exception_ptr& thrown, protocol::Rows rows) const;
+    Conclusion conclude_by_rules(const std::exception_ptr& thrown, bool returned_failure, protocol::Rows rows,
+                                 const Request* request);
     bool has_lost_its_type(std::size_t index, const FailureDescription& thrown) const;
     bool has_record() const noexcept { return tracking_.write != nullptr; }
     payload::StepMark worst_mark() const;

@@ -436,6 +436,11 @@ bool Call::stores_response(const Action& action) const {
 /// Performs the three kinds of `finish`, and the `note` of `hooked` mode, which updates a PROCESSING record.
 Call::Next Call::finish(const Action& action) {
     using What = Action::Finish;
+    if (commit_.has_committed() && action.status == RecordStatus::success) {
+        FinishOutcome written;
+        written.applied = true;
+        return finished(std::move(written));
+    }
     if (resume_.must_list(action.status)) return list_and_finish();
     const bool note = action.kind == Action::Kind::note;
     const config::OperationSettings& settings = ctx_.settings();

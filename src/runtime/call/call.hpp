@@ -7,6 +7,7 @@
 #include "runtime/backend/job.hpp"
 #include "runtime/call/admit.hpp"
 #include "runtime/call/delivery.hpp"
+#include "runtime/call/parts/commit_part.hpp"
 #include "runtime/call/parts/correction.hpp"
 #include "runtime/call/parts/handler_runner.hpp"
 #include "runtime/call/parts/request_snapshot.hpp"
@@ -63,6 +64,8 @@ public:
     /// For tests: ends the lease and frees the lock, and writes no result. It blocks. Call it while the handler runs,
     /// and do not let the handler answer meanwhile.
     Result<void> simulate_crash();
+    /// For a request with steps whose handler runs in the program's own transaction.
+    CommitPart& commit() noexcept { return commit_; }
 
     void job_done(const std::shared_ptr<Job>& job, std::optional<Error> lost) noexcept override;
     std::shared_ptr<FlightJoiner> retain() override { return shared_from_this(); }
@@ -166,7 +169,7 @@ private:
     Next refuse_late_start(Event::Kind kind);
     void start_attempt(const Action& action);
     Next run_handler(const Action& action);
-    Event call_handler();
+    Next call_handler();
     Next call_async_handler();
     Event handler_ended(HandlerExit&& exit);
     void thread_exiting();
@@ -206,6 +209,7 @@ private:
     Next with_store_thread(const std::function<Next()>& work);
     Next resume_request(BeginOutcome outcome);
     Next prepare_steps();
+    Next run_transaction_with_steps();
     Next list_and_finish();
     void replay_step();
 
@@ -253,10 +257,11 @@ private:
     AttemptResult result_{ctx_};
     AnswerBuilder answers_{ctx_, result_, quota_};
     FlightMember flight_{ctx_, result_, answers_};
-    HandlerRunner runner_{ctx_, result_, flight_};
+    ResumePart resume_{ctx_};
+    CommitPart commit_{ctx_, result_, answers_, flight_, resume_};
+    HandlerRunner runner_{ctx_, result_, flight_, commit_};
     Observer observer_{ctx_, hash_, correction_, quota_, answers_};
     UnprotectedMachine unprotected_{ctx_, observer_};
-    ResumePart resume_{ctx_};
     StepPart step_{ctx_, answers_};
     Waiter waiter_;
 

@@ -107,12 +107,13 @@ Call::Next Call::run_handler(const Action& action) {
         if (!blocking() && came_too_late(ctx_.execution))
             return not_started(Event::Kind::handled, "the lease expired before the executor started the handler");
         if (Next refused = refuse_late_start(Event::Kind::handled)) return refused;
-        return later ? call_async_handler() : Next(call_handler());
+        return later ? call_async_handler() : call_handler();
     });
 }
 
-protocol::Event Call::call_handler() {
-    if (runner_.handler().runner()) return run_unprotected_transaction();
+Call::Next Call::call_handler() {
+    if (runner_.handler().runner())
+        return ctx_.execution.steps ? run_transaction_with_steps() : Next(run_unprotected_transaction());
     end_turn();
     Execution execution(execution_state());
     return handler_ended(guard_thread_exit([&] { return runner_.run_blocking(execution); }));
@@ -228,8 +229,9 @@ AtomicReport Call::transact(const Action& action) {
     claim.inside = ctx_.rules().claim_inside && !action.unprotected;
     claim.unprotected = action.unprotected;
     claim.version = action.version;
+    claim.has_steps = ctx_.execution.steps != nullptr;
     if (claim.inside) claim.begin = begin_request(action);
-    if (!claim.unprotected && ctx_.rules().on_unknown != OnUnknown::retry)
+    if (!claim.unprotected && !claim.has_steps && ctx_.rules().on_unknown != OnUnknown::retry)
         claim.holds_key = [this](const std::exception_ptr& failure) {
             return !ctx_.has_died() && result_.set_exception(failure, runner_.started()) == RecordStatus::unknown;
         };

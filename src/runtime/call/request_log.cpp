@@ -199,7 +199,9 @@ void log_answer(const CallContext& context, const AttemptResult& result, const A
         if (answer.request_id.empty()) answer.request_id = base::to_hex(context.execution.owner.bytes);
         const std::optional<Record>& record = answers.record();
         const RequestLines lines(context, record ? &*record : nullptr, answer.request_id);
-        if (failure && (result.thrown() || answer.outcome != Outcome::replayed)) lines.exception(failure, result);
+        // A commit that was in doubt may turn out to have happened.
+        const bool has_failed = answer.outcome != Outcome::replayed || (result.thrown() && !result.overruled());
+        if (failure && has_failed) lines.exception(failure, result);
         if (result.overruled() && !answers.store_failed()) return;
         const std::optional<Error>& cause = answer.error && unavailable ? answer.error : answers.error();
         const Error* const error = cause ? &*cause : nullptr;

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a Call adds to the protocol for steps: resuming a request, keeping its journal, and replaying a step.
+// What a Call adds to the protocol for steps: resuming a request, keeping its journal, running it in a transaction,
+// and replaying a step.
+#include "base/exception_info.hpp"
 #include "base/this_thread.hpp"
 #include "runtime/call/call.hpp"
 
@@ -10,6 +12,10 @@ namespace {
 
 /// When to look again at a request that another attempt is about to take over.
 constexpr std::int64_t take_over_millis = 100;
+
+Error error_of_runner(const std::exception_ptr& failure) {
+    return {ErrorKind::unavailable, "the transaction did not commit", base::describe(failure).text};
+}
 
 }  // namespace
 
@@ -55,6 +61,30 @@ Call::Next Call::prepare_steps() {
     };
     const bool uses_store = !action_.unprotected && (step_.is_step() || resume_.resumed());
     return uses_store ? with_store_thread(work) : work();
+}
+
+Call::Next Call::run_transaction_with_steps() {
+    using Kind = AtomicReport::Kind;
+    using Ending = CommitPart::Ending;
+    AtomicReport report = transact(action_);
+    if (ctx_.has_died()) return stop_dead();
+    const Error reason = report.error.value_or(Error(ErrorKind::unavailable, "the attempt no longer owns its record"));
+    if (!result_.handler_ran() && !report.failure) return refuse_start(Event::Kind::handled, reason);
+    if (report.left_writes) ctx_.execution.steps->set_own_effect(true);
+
+    if (report.kind == Kind::committed) {
+        commit_.set_ending(Ending::committed);
+    } else if (report.kind == Kind::ambiguous && commit_.is_prepared()) {
+        ambiguous_ = telemetry::Resolved::unresolved;
+        answers_.set_error(reason);
+        answers_.note_store_failure();
+    } else if (report.failure && !report.left_writes && !commit_.is_prepared()) {
+        commit_.set_ending(Ending::rolled_back);
+    } else {
+        // It is not the handler's exception, so no list of final exceptions may end the request with it.
+        commit_.fail(report.error || !report.failure ? reason : error_of_runner(report.failure));
+    }
+    return handler_ended({std::nullopt, std::move(report.failure)});
 }
 
 Call::Next Call::list_and_finish() {

@@ -95,7 +95,8 @@ std::optional<UnknownMember> find_unknown_member(const KeyRule& key, const ArgNa
 
 std::optional<Error> check_runner(const config::Settings& all, const config::OperationSettings& operation,
                                   const std::vector<Shard>& shards, const TransactionRunner* runner) {
-    const bool atomic = operation.mode == Mode::atomic;
+    const bool has_steps = runner != nullptr && !operation.steps.empty();
+    const bool atomic = operation.mode == Mode::atomic || has_steps;
     if (atomic != (runner != nullptr)) {
         return config_error(
             location_of(all, operation.operation, "mode", runner != nullptr),
@@ -126,6 +127,12 @@ std::optional<Error> check_runner(const config::Settings& all, const config::Ope
             location_of(all, operation.operation, "claim", false),
             "operation '" + operation.operation + "' has claim: inside, which its database library does not support",
             "set claim: before for this operation");
+    if (has_steps && !shards.empty())
+        if (const auto fits = runner->check_steps(payload::without_seals(*shards.front().store->store())); !fits)
+            return config_error(location_of(all, operation.operation, "mode", true),
+                                "operation '" + operation.operation +
+                                    "' cannot call steps in its transaction, because " + fits.error().message(),
+                                fits.error().hint());
     return std::nullopt;
 }
 

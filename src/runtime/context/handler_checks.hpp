@@ -19,8 +19,8 @@ struct HandlerInfo {
     bool checks_names = true;  ///< false for the C API, where each request says whether it has arguments
 };
 
-/// An atomic operation needs a handler that is bound to the database of its records. Other operations need an unbound
-/// one.
+/// An atomic operation needs a handler that is bound to the database of its records, and a request with steps may have
+/// one. Other operations need an unbound one.
 std::optional<Error> check_runner(const config::Settings& all, const config::OperationSettings& operation,
                                   const std::vector<Shard>& shards, const TransactionRunner* runner);
 

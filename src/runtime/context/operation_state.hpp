@@ -80,6 +80,7 @@ public:
     std::atomic<bool> warned_of_arguments{false}, warned_of_failure_type{false};  ///< for a step
     std::atomic<fakes::StepFault> next_fault{};
     std::atomic<bool> has_partial_undo{false}, has_run_steps{false};  ///< for a request with steps
+    std::atomic<bool> is_bound{false};  ///< it was registered with a handler that is bound to a database
     identify::NoiseWatch noise_watch;
     std::atomic<std::uint64_t> first_origin{0};        ///< see admin/consumers/origins.hpp
     std::vector<std::uint64_t> earlier_first_origins;  ///< for each of `previous_names`; set before `first_origin`

@@ -90,22 +90,29 @@ AbandonedRequest runtime::describe_abandoned(const Engine& engine, const Request
 
 AbandonedWatch on_abandoned(const Engine& engine, const Operation& operation, Handler handler,
                             AbandonedCallback callback) {
-    const auto decide = [=, handler = std::move(handler), callback = std::move(callback)](
-                            const Request& request, Execution execution, const Completion& completion) {
+    // It returns only if the handler is to run.
+    const auto decide = [engine, callback = std::move(callback)](const Request& request, const Execution& execution) {
         const AbandonedRequest abandoned = runtime::describe_abandoned(engine, request, execution);
         const AbandonedAction action = ask_callback(callback, abandoned);
-        if (action == AbandonedAction::resume && execution.state()->steps->may_resume())
-            return handler.later() ? handler.later()(request, execution, completion)
-                                   : completion.answer(handler.blocking()(request, execution));
+        if (action == AbandonedAction::resume && execution.state()->steps->may_resume()) return;
         abandoned.undo();
         if (action == AbandonedAction::end) throw Rejected("The request was not finished, and has been cancelled.");
         if (action == AbandonedAction::wait) throw runtime::CallbackWaits();
         throw std::runtime_error("the callback has asked to resume a request that cannot resume");
     };
+    const auto own = std::make_shared<const Handler>(std::move(handler));
+    const auto in_transaction = [decide, own](const Request& request, void* transaction, Execution& execution) {
+        decide(request, execution);
+        return own->in_transaction()(request, transaction, execution);
+    };
+    const auto plain = [decide, own](const Request& request, Execution execution, const Completion& completion) {
+        decide(request, execution);
+        own->later() ? own->later()(request, execution, completion)
+                     : completion.answer(own->blocking()(request, execution));
+    };
+    const Handler deciding = own->runner() ? Handler::atomic(own->runner(), in_transaction) : Handler::later(plain);
     return runtime::watch_abandoned(operation,
-                                    [=, deciding = Handler::later(decide)](const Request& request) {
-                                        engine.run(operation, request, deciding);
-                                    })
+                                    [=](const Request& request) { engine.run(operation, request, deciding); })
         .value();
 }
 

@@ -87,8 +87,9 @@ Result<config::OperationSettings> check_operation(const config::Settings& global
 }
 
 Result<std::shared_ptr<OperationState>> OperationRegistry::add(Policy policy, const HandlerInfo* handler) {
-    if (handler && handler->runner && !policy.mode)
+    if (handler && handler->runner && !policy.mode && policy.steps.empty())
         policy.mode = Mode::atomic;  // the only mode that can run such a handler
+    const bool is_bound = handler && handler->runner;
     const std::lock_guard one_at_a_time(adding_);
     if (auto known = find(policy.operation)) {
         if (known->policy.key != policy.key || known->policy.key_generator != policy.key_generator)
@@ -106,11 +107,13 @@ Result<std::shared_ptr<OperationState>> OperationRegistry::add(Policy policy, co
                 return *std::move(error);
         if (auto error = check_runner(global, known->settings, known->shards.all(), handler->runner))
             return *std::move(error);
+        if (auto error = is_bound ? note_bound_handler(*known) : std::nullopt) return *std::move(error);
         return known;
     }
     const Arrival own;
     auto built = build(context_.settings, policy, handler, &own);
     if (!built) return built;
+    if (auto error = is_bound ? note_bound_handler(**built) : std::nullopt) return *std::move(error);
     const std::lock_guard lock(mutex_);
     operations_.emplace(policy.operation, *built);
     return built;
@@ -301,6 +304,24 @@ std::optional<Error> OperationRegistry::check_beside_other_steps(const Policy& r
                      complaint->hint)
             .with_code("undo-undeclared");
     log_warning("configuration", request.operation, complaint->what + "; " + complaint->hint);
+    return std::nullopt;
+}
+
+/// A step's transaction would wait for the rows and the connections that those of its requests hold.
+std::optional<Error> OperationRegistry::note_bound_handler(OperationState& bound) const {
+    const auto nests = [](const OperationState& request, const OperationState& step) {
+        return step.settings.mode == Mode::atomic && step.settings.data_source == request.settings.data_source;
+    };
+    const auto refuse = [](const OperationState& step) {
+        return Error(ErrorKind::misconfigured,
+                     "the step '" + *step.name + "' is atomic in the database of its request's transaction", {},
+                     "write its rows in the request's transaction, or take that transaction off the request");
+    };
+    for (const std::string& name : bound.settings.steps)
+        if (const auto step = find(*bound.name + "." + name); step && nests(bound, *step)) return refuse(*step);
+    if (const auto request = find(bound.settings.parent); request && request->is_bound && nests(*request, bound))
+        return refuse(bound);
+    bound.is_bound = true;
     return std::nullopt;
 }
 

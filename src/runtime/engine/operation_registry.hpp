@@ -67,6 +67,7 @@ private:
                                                   bool reload = false);
     Result<std::string> table_id(const config::OperationSettings& settings, const Shard& first, bool for_gate);
     std::optional<Error> check_beside_other_steps(const Policy& request, const config::OperationSettings& step) const;
+    std::optional<Error> note_bound_handler(OperationState& bound) const;
     void note_partial_undo(OperationState& added) const;
     void advise(const config::Settings& global, const OperationState& operation);
     void log_warning(std::string_view message, std::string_view operation, std::string_view detail) const;

@@ -25,7 +25,7 @@ extern "C" {
 
 // NOLINTBEGIN(modernize-*): this header is C
 
-#define NEBIS_API_VERSION 7
+#define NEBIS_API_VERSION 8
 
 typedef struct nebis_engine nebis_engine;
 typedef struct nebis_operation nebis_operation;
@@ -662,8 +662,13 @@ nebis_status nebis_begin_undo(nebis_call* call);
 // "mode=atomic":           begin, your work, prepare, run the statement, commit, end_transaction
 // with "claim=inside":     begin, claim, your work, prepare, run the statement, commit, end_transaction
 // "own-transaction=true":  begin, join_transaction, your work, prepare, commit, end_transaction
+// "steps=...":             begin, your work and its steps, prepare, run the statement, commit, end_transaction
 //
-// After a failure at any step, roll back and call `nebis_end_transaction`.
+// After a failure at any point, roll back and call `nebis_end_transaction`.
+//
+// A request with steps keeps "mode=execute". Its steps write the record on the engine's connections, so the transaction
+// must not lock it before the statement, and must be able to update it afterwards: not on SQLite, and on PostgreSQL
+// only at READ COMMITTED.
 
 typedef enum nebis_parameter_type {
     NEBIS_NULL = 0,
@@ -723,6 +728,8 @@ nebis_status nebis_release_claim(nebis_call* call, const nebis_statement** state
 /// Takes the result, which must be NEBIS_DONE, before the commit. NEBIS_OK means that you may commit. In `atomic` mode,
 /// first run `*statement` in your transaction; it is null if there is no record, and valid until the call is freed.
 /// With NEBIS_HTTP_RULES, a status that is not final returns NEBIS_ROLL_BACK.
+/// A request with steps also gets that if they do not let it end, and the answer then says why. No step starts after
+/// this function, which may block.
 nebis_status nebis_prepare(nebis_call* call, const nebis_result* result, const nebis_statement** statement);
 /// For "mode=atomic" with "claim=before", if this call's effects will commit without the record, for example in another
 /// database. Call it before they commit, and end the call with `nebis_finish`. As in `execute` mode, a crash then
@@ -730,7 +737,13 @@ nebis_status nebis_prepare(nebis_call* call, const nebis_result* result, const n
 nebis_status nebis_leave_transaction(nebis_call* call);
 /// Reports how the transaction ended, and ends the call. `failure` is the reason for a rollback, or null.
 /// NEBIS_UNKNOWN holds the key. With "own-transaction=true", that needs NEBIS_ROLLED_BACK and no `nebis_prepare`.
+///
+/// With steps, a request that has not committed stays unfinished if a step may have had an effect, unless a refusal or
+/// an undo ends it. If your handler has returned a value after its rollback, pass that as `failure`.
 nebis_status nebis_end_transaction(nebis_call* call, nebis_ending ending, const nebis_result* failure);
+/// For a request with steps whose handler runs again after a rollback. Its finished steps are then replayed, as in a
+/// retry. If this fails, end the call.
+nebis_status nebis_repeat_transaction(nebis_call* call);
 /// For a repeat inside a global transaction, which cannot wait for the decision. If this request's record has a
 /// prepared result, `*call` is an ended call that replays it; otherwise null. Use it only if `*transaction_id`, which
 /// lives as long as the call, names the repeat's own transaction. It blocks.

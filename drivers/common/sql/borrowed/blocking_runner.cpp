@@ -19,6 +19,11 @@ std::exception_ptr explained(const std::exception_ptr& failure) {
         {}, "pass the level as the third argument of `atomic`, such as nebis::Isolation::serializable")));
 }
 
+/// From its snapshot, PostgreSQL refuses to update a record that a step has changed since.
+constexpr const char* require_read_committed =
+    "DO $$ BEGIN IF current_setting('transaction_isolation') NOT LIKE 'read %' THEN RAISE EXCEPTION "
+    "'a body that calls steps needs READ COMMITTED; pass nebis::Isolation::read_committed to `atomic`'; END IF; END $$";
+
 /// One attempt on a borrowed connection. Its destructor rolls back what is not committed.
 class BlockingAttempt {
 public:
@@ -56,6 +61,8 @@ private:
             must_roll_back_ = true;
         }
         if (is_postgres(claim_)) set_isolation(isolation);
+        if (is_postgres(claim_) && claim_.has_steps && !claim_.unprotected && isolation == Isolation::session)
+            connection_->execute(require_read_committed);
         if (is_postgres(claim_)) connection_->execute(forbid_commit);
         connection_->execute("SAVEPOINT nebis_body");
     }
@@ -131,6 +138,11 @@ public:
     }
     bool serves(const Store& store) const noexcept override { return supports(store); }
     bool can_claim() const noexcept override { return false; }
+    Result<void> check_steps(const Store& store) const override {
+        if (store.name() != "postgres" || isolation_ <= Isolation::read_committed) return {};
+        return Error(ErrorKind::misconfigured, "above READ COMMITTED, PostgreSQL cannot then finish the record", {},
+                     "pass nebis::Isolation::read_committed, and lock what the body reads with FOR UPDATE");
+    }
 
 private:
     std::function<std::unique_ptr<SqlConnection>()> borrow_;

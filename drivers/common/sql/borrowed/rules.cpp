@@ -89,6 +89,7 @@ AtomicReport body_left(const AtomicClaim& claim) {
         "committed; leave BEGIN, COMMIT, ROLLBACK and reconnecting to Nebis");
     AtomicReport report = body_failed(claim, std::make_exception_ptr(unknown));
     report.error = body_ended_it();
+    report.left_writes = true;
     return report;
 }
 

@@ -152,6 +152,7 @@ void AnswerBuilder::set_fresh(Answer& answer, const Action& action) {
     if (const StepRun* const steps = ctx_.execution.steps.get()) {
         // Until its end is durable, a retry or the callback may still take the request another way.
         const bool may_still_change = !action.recorded && !action.unprotected;
+        if (result_.has_reason_to_withhold()) answer.error = error_;
         // A step's "not executed" would invite the client to send a new key.
         if (action.status == RecordStatus::unknown || may_still_change) answer.error = steps->unfinished_error();
         if (result_.overruled() || may_still_change) withhold_result(answer);

@@ -59,16 +59,31 @@ void AttemptResult::hold_hooked_key() noexcept {
     }
 }
 
-RecordStatus AttemptResult::conclude_steps(std::exception_ptr failure) {
+RecordStatus AttemptResult::conclude_steps(std::exception_ptr failure, protocol::Rows rows) {
     const bool returned_failure = !failure && payload::returned_by(response_) != protocol::Returned::success;
-    StepRun::Conclusion conclusion = ctx_.execution.steps->conclude(failure, returned_failure, ctx_.request);
+    StepRun::Conclusion conclusion = ctx_.execution.steps->conclude(failure, returned_failure, rows, ctx_.request);
     std::erase_if(response_.headers, [](const Header& one) { return one.name == payload::returned_failure_header; });
     if (conclusion.cancelled) failure = std::make_exception_ptr(Rejected(conclusion.result.refusal.body));
     if (conclusion.obstacle) {
         failure = std::make_exception_ptr(IdempotentException(*std::move(conclusion.obstacle)));
         overruled_ = true;
     }
+    const RecordStatus status = conclusion.result.status;
+    const bool loses_value = !failure && status != RecordStatus::success;
+    if (loses_value) failure = std::make_exception_ptr(NotExecuted("the transaction did not commit"));
+    const bool may_be_recorded = rows == protocol::Rows::in_doubt && !ctx_.execution.unprotected;
+    if (status == RecordStatus::unknown && (loses_value || may_be_recorded)) overruled_ = true;
     return failure ? set_classified(std::move(failure), std::move(conclusion.result)) : RecordStatus::success;
+}
+
+void AttemptResult::set_reason_to_withhold(const Error& reason) {
+    thrown_ = failure_ = std::make_exception_ptr(IdempotentException(reason));
+    overruled_ = has_reason_to_withhold_ = true;
+}
+
+void AttemptResult::forget_conclusion() noexcept {
+    thrown_ = failure_ = nullptr;
+    overruled_ = has_reason_to_withhold_ = false;
 }
 
 RecordStatus AttemptResult::set_classified(std::exception_ptr failure, Classification classified) noexcept {

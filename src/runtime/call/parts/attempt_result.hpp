@@ -2,6 +2,7 @@
 #pragma once
 
 #include "nebis/extend.hpp"
+#include "protocol/step_rules.hpp"
 #include "runtime/attempt/classify_exception.hpp"
 #include "runtime/call/parts/call_context.hpp"
 
@@ -31,7 +32,10 @@ public:
     /// Classifies the exception of a handler that started at `started`, and returns the status for the record.
     RecordStatus set_exception(std::exception_ptr failure, CallContext::Clock::time_point started);
     /// The same for a request with steps. `failure` is null if the handler's response has been set.
-    RecordStatus conclude_steps(std::exception_ptr failure);
+    RecordStatus conclude_steps(std::exception_ptr failure, protocol::Rows rows = protocol::Rows::kept);
+    /// After `conclude_steps`: says why the rows of the handler's value were not committed.
+    void set_reason_to_withhold(const Error& reason);
+    void forget_conclusion() noexcept;
     /// Keeps the key taken although the transaction was rolled back. `mark` is `Store::hold_mark`.
     void hold_key(std::string_view mark) noexcept { hold_mark_ = mark; }
     void set_committed(AtomicReport& report, CallContext::Clock::time_point started);
@@ -63,6 +67,7 @@ public:
     bool from_inner_call() const noexcept { return from_inner_call_; }
     /// Whether its steps have kept the handler's value or refusal from ending the request.
     bool overruled() const noexcept { return overruled_; }
+    bool has_reason_to_withhold() const noexcept { return has_reason_to_withhold_; }
 
 private:
     RecordStatus set_classified(std::exception_ptr failure, Classification classified) noexcept;
@@ -85,6 +90,7 @@ private:
     bool too_large_ = false;
     bool replaced_ = false;  ///< the record holds `replacement_`
     bool overruled_ = false;
+    bool has_reason_to_withhold_ = false;
     bool pinned_ = false;
     bool from_inner_call_ = false;
 };

@@ -24,6 +24,22 @@ namespace {
 
 constexpr const char* interrupted_in_step = "a test has interrupted the request in a step";
 
+/// Carries a `Rejected` past a transaction runner, which would record it without asking the steps.
+struct CarriedRefusal : std::exception {
+    explicit CarriedRefusal(std::exception_ptr thrown) noexcept : refusal(std::move(thrown)) {}
+    std::exception_ptr refusal;
+};
+
+std::exception_ptr without_carrier(const std::exception_ptr& failure) {
+    try {
+        std::rethrow_exception(failure);
+    } catch (const CarriedRefusal& carried) {
+        return carried.refusal;
+    } catch (...) {
+        return failure;
+    }
+}
+
 /// If the child went on, the transaction runner would commit or roll back on the parent's connection.
 [[noreturn]] void exit_forked_child() {
     (void)std::fputs("nebis: the child of a fork() left an atomic handler; call exec or _exit in the child\n", stderr);
@@ -89,6 +105,11 @@ HandlerExit HandlerRunner::run_blocking(Execution& execution) {
 }
 
 RecordStatus HandlerRunner::accept(HandlerExit&& exit) {
+    if (commit_.is_used()) {
+        const RecordStatus status = commit_.conclude(std::move(exit.response), std::move(exit.failure));
+        count_duration(status);
+        return status;
+    }
     const Interruption interruption =
         ctx_.execution.watch ? ctx_.execution.watch->reach(CallStage::end) : Interruption::none;
     if (interruption == Interruption::death) return RecordStatus::unknown;
@@ -159,6 +180,26 @@ Response HandlerRunner::run_body(void* transaction, Execution& execution) {
     }
 }
 
+Response HandlerRunner::run_body_with_steps(void* transaction, Execution& execution) {
+    commit_.repeat().value();  // a runner may run the body again
+    throw_if_interrupted(CallStage::start);
+    Response value;
+    try {
+        value = handler_->in_transaction()(*ctx_.request, transaction, execution);
+    } catch (const Rejected&) {
+        throw_if_interrupted(CallStage::end);
+        throw CarriedRefusal(std::current_exception());
+    } catch (...) {
+        if (!base::thread_is_ending()) throw_if_interrupted(CallStage::end);
+        throw;
+    }
+    if (ctx_.engine->inherited()) exit_forked_child();
+    throw_injected_fault();
+    auto response = commit_.prepare(std::move(value));
+    if (!response) throw NotExecuted("the request may not end");
+    return *std::move(response);
+}
+
 std::optional<Error> HandlerRunner::complete_claim(AtomicClaim& claim, std::string& sealed_body) {
     const config::OperationSettings& settings = ctx_.settings();
     ExecutionState& state = ctx_.execution;
@@ -204,7 +245,8 @@ AtomicReport HandlerRunner::run_in_transaction(AtomicClaim claim, Execution& exe
             }
             HandlerRunner& runner;
         } at_exit{*this};
-        Response response = run_body(transaction, execution);
+        Response response =
+            claim.has_steps ? run_body_with_steps(transaction, execution) : run_body(transaction, execution);
         if (payload::has_credentials(response)) {
             caller_headers = response.headers;
             payload::remove_credentials(response);
@@ -218,6 +260,7 @@ AtomicReport HandlerRunner::run_in_transaction(AtomicClaim claim, Execution& exe
     try {
         AtomicReport report = handler_->runner()->run(claim, execution, body, deadline);
         base::failpoint("transaction-over");
+        if (claim.has_steps && report.failure) report.failure = without_carrier(report.failure);
         if (!ctx_.execution.binding.empty()) identify::remove_binding(report.response);
         if (!caller_headers.empty()) report.response.headers = std::move(caller_headers);
         return report;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "runtime/call/parts/attempt_result.hpp"
+#include "runtime/call/parts/commit_part.hpp"
 #include "runtime/call/parts/flight_member.hpp"
 
 #include <exception>
@@ -23,8 +24,8 @@ class HandlerRunner {
 public:
     using Clock = CallContext::Clock;
 
-    HandlerRunner(CallContext& context, AttemptResult& result, FlightMember& flight) noexcept
-        : ctx_(context), result_(result), flight_(flight) {}
+    HandlerRunner(CallContext& context, AttemptResult& result, FlightMember& flight, CommitPart& commit) noexcept
+        : ctx_(context), result_(result), flight_(flight), commit_(commit) {}
 
     void set_handler(const Handler* handler) noexcept { handler_ = handler; }
     const Handler& handler() const noexcept { return *handler_; }
@@ -64,10 +65,12 @@ private:
     void describe_record();
     std::optional<Error> seal_request(BeginRequest& begin, std::string& sealed_body) const;
     Response run_body(void* transaction, Execution& execution);
+    Response run_body_with_steps(void* transaction, Execution& execution);
 
     CallContext& ctx_;
     AttemptResult& result_;
     FlightMember& flight_;
+    CommitPart& commit_;
     const Handler* handler_ = nullptr;  ///< null once a blocking caller has its answer
     Clock::time_point started_{};
     std::optional<LeaseRenewer::Slot> lease_;

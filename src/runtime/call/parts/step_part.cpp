@@ -80,6 +80,15 @@ void warn_of_step(const EngineContext& engine, const OperationState& step, telem
     engine.telemetry->log->write(event);
 }
 
+/// A callback after a commit may have nobody to throw to.
+void log_late_step(const EngineContext& engine, OperationState& step) {
+    telemetry::Event event{.level = telemetry::Level::error,
+                           .message = "a step did not run, because it was called after its request had ended",
+                           .operation = *step.name,
+                           .hint = "call it before the handler returns, and before its transaction commits"};
+    if (step.exception_lines.admit(event)) engine.telemetry->log->write(event);
+}
+
 void interrupt_unless_optional(const OperationState& step, StepRun& run) {
     if (step.settings.step_kind != StepKind::optional) run.interrupt();
 }
@@ -117,7 +126,10 @@ std::optional<Error> admit_step(const EngineContext& engine, OperationState& ope
         admission.fields = details_of_step(operation, request, identity.key);
     }
     auto entered = run.enter(operation.settings, item, argument_digest(run, request));
-    if (!entered) return std::move(entered).error();
+    if (!entered) {
+        if (entered.error().code() == "step-outside") log_late_step(engine, operation);
+        return std::move(entered).error();
+    }
     admission.step_id = *entered;
     return std::nullopt;
 }
