@@ -16,6 +16,7 @@ foreach(program IN ITEMS charge server orders payments)
     target_link_libraries(${program} PRIVATE nebis_flags)
     set_target_properties(${program} PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)  # a reader has none
 endforeach()
+nebis_program(payments_fixed SOURCES tutorial/payments_fixed.cpp LINK Nebis::starter)
 
 if(TARGET Drogon::Drogon)
     add_subdirectory(drogon)
@@ -56,5 +57,6 @@ nebis_script_test(example.tutorial
     NEEDS server orders nebis
     LABELS integration TIMEOUT 120)
 nebis_script_test(example.readme COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/tutorial/check-readme" $<TARGET_FILE:payments>
+                                         $<TARGET_FILE:payments_fixed>
                   LABELS integration TIMEOUT 120)
 nebis_script_test(example.snippets COMMAND "${Nebis_SOURCE_DIR}/tools/snippets" LABELS golden TIER 1)

@@ -165,6 +165,14 @@ void Route::answer_async(Result<Request> request, std::shared_ptr<const Handler>
         start();
 }
 
+AbandonedWatch Route::on_abandoned(Handler resume, AbandonedCallback callback) const {
+    const auto own = std::make_shared<const Handler>(std::move(resume));
+    const auto rules = std::make_shared<const Presentation>(presentation());
+    return nebis::detail::on_abandoned_with(
+        engine_, operation(), own->runner(), [rules, own](const Request&) { return Exchange(rules).wrap(own); },
+        std::move(callback));
+}
+
 void Route::mark_as_failure(Response& response) const {
     if (stated_outcome(response.headers)) return;
     if (operation().mode() == Mode::atomic) response.headers.push_back({std::string(outcome_header), "not-executed"});

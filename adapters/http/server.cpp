@@ -42,22 +42,6 @@ WireOptions wire_options(const Engine& engine, const ServerOptions& options) {
     return wire;
 }
 
-Handler wrap_for_each_call(std::shared_ptr<const Presentation> presentation, std::shared_ptr<const Handler> handler) {
-    const auto wrap = [presentation = std::move(presentation), handler] {
-        return Exchange(presentation).wrap(handler);
-    };
-    if (handler->in_transaction())
-        return Handler::atomic(handler->runner(),
-                               [wrap](const Request& request, void* transaction, Execution& execution) {
-                                   return wrap().in_transaction()(request, transaction, execution);
-                               });
-    return Handler::later([wrap](const Request& request, Execution execution, const Completion& done) {
-        const Handler wrapped = wrap();
-        wrapped.later() ? wrapped.later()(request, execution, done)
-                        : done.answer(wrapped.blocking()(request, execution));
-    });
-}
-
 }  // namespace
 
 class Server::Impl {
@@ -133,8 +117,10 @@ AbandonedWatch Server::on_abandoned(std::string_view operation, AbandonedCallbac
                                         "operation '" + std::string(operation) + "' must have exactly one route", {},
                                         "add the route before its callback for abandoned requests"));
     auto presentation = std::make_shared<const Presentation>(presentation_from(service.engine(), service.options()));
-    Handler handler = wrap_for_each_call(std::move(presentation), routes.front()->handler);
-    return nebis::on_abandoned(service.engine(), routes.front()->operation, std::move(handler), std::move(callback));
+    const std::shared_ptr<const Handler> own = routes.front()->handler;
+    return nebis::detail::on_abandoned_with(
+        service.engine(), routes.front()->operation, own->runner(),
+        [presentation, own](const Request&) { return Exchange(presentation).wrap(own); }, std::move(callback));
 }
 
 void Server::metrics(std::string_view route) {

@@ -101,6 +101,37 @@ TEST_F(GuideService, adapts_a_route_with_a_transaction) {
     EXPECT_EQ(serve().body, "1");
 }
 
+TEST_F(GuideService, keeps_a_wrapped_function_in_a_class) {
+    // [member]
+    class Till {
+    public:
+        explicit Till(const nebis::Engine& engine)
+            : pay_(engine.idempotent({.operation = "pay", .key = "#order"}, nebis::args("order"),
+                                     [this](long) { return ++receipts_; })) {}
+        long pay(long order) const { return pay_(order); }
+
+    private:
+        long receipts_ = 0;
+        nebis::Idempotent<long(long)> pay_;
+    };
+    // [/member]
+    Till till(engine);
+    EXPECT_EQ(till.pay(7), till.pay(7));
+}
+
+TEST_F(GuideService, watches_the_abandoned_requests_of_a_route) {
+    const nebis::Policy policy{.operation = "checkout", .key = nebis::header("Idempotency-Key"), .steps = {"charge"}};
+    const auto place_order = [](const std::string& cart, nebis::Execution&) { return cart; };
+    const auto callback = [](const nebis::AbandonedRequest&) { return nebis::AbandonedAction::resume; };
+    // [abandoned-route]
+    auto resume = [&](const nebis::Request& request, nebis::Execution& execution) {
+        return nebis::http::Reply{201, place_order(request.body, execution)};  // the route's handler calls it too
+    };
+    const auto watch = nebis::http::on_abandoned(engine, policy, resume, callback);
+    // [/abandoned-route]
+    EXPECT_THROW((void)nebis::http::on_abandoned(engine, policy, resume, callback), nebis::IdempotentException);
+}
+
 TEST_F(GuideService, survives_the_crash_test) {
     auto pay =
         engine.idempotent({.operation = "pay", .key = "#order"}, nebis::args("order"), [&](long) { ++receipts; });

@@ -84,6 +84,11 @@ namespace detail {
 
 std::string_view saved_arguments(const Request& request) noexcept;
 
+/// `on_abandoned` with a new handler for each resumed request. `runner` is that of those handlers, or null.
+AbandonedWatch on_abandoned_with(const Engine& engine, const Operation& operation,
+                                 std::shared_ptr<TransactionRunner> runner,
+                                 std::function<Handler(const Request&)> handler_for, AbandonedCallback callback);
+
 template <class T>
 using SavedAs = std::conditional_t<std::is_same_v<std::decay_t<T>, std::string_view>, std::string, std::decay_t<T>>;
 
@@ -97,8 +102,8 @@ struct AbandonedAccess {
         return *std::move(value);
     }
 
-    template <class Fn, class R, class... A>
-    static AbandonedWatch watch(const Idempotent<Fn, R, Pack<A...>>& function, AbandonedCallback callback) {
+    template <class R, class... A>
+    static AbandonedWatch watch(const Idempotent<R(A...)>& function, AbandonedCallback callback) {
         static_assert((Encodable<SavedAs<A>> && ...),
                       "nebis: on_abandoned stores the arguments, so each needs a Codec; include nebis/describe.hpp and "
                       "BOOST_DESCRIBE_STRUCT its type, or specialise nebis::Codec");
@@ -107,30 +112,24 @@ struct AbandonedAccess {
             (append_item(saved, Codec<SavedAs<A>>::encode(SavedAs<A>(args))), ...);
             return saved;
         };
-        Handler handler =
-            Handler::later([function](const Request& request, Execution execution, const Completion& done) {
-                std::string_view rest = saved_arguments(request);
-                std::tuple<SavedAs<A>...> arguments{take_argument<SavedAs<A>>(rest)...};
-                if (!rest.empty()) throw OutcomeUnknown("the stored request has too many arguments");
-                const auto own = std::make_shared<Returned<R>>();
-                const auto resume = [&](auto&... args) {
-                    using Kept = typename Idempotent<Fn, R, Pack<A...>>::Kept;
-                    if constexpr (Wrapped<Fn>::later)
-                        function.kept_handler(own, std::make_shared<Kept>(args...)).later()(request, execution, done);
-                    else
-                        done.answer(function.invoke(execution, nullptr, *own, args...));
-                };
-                std::apply(resume, arguments);
-            });
-        return on_abandoned(function.engine_, function.operation_, std::move(handler), std::move(callback));
+        const auto resume = [function](const Request& request) {
+            std::string_view rest = saved_arguments(request);
+            const std::tuple<SavedAs<A>...> arguments{take_argument<SavedAs<A>>(rest)...};
+            if (!rest.empty()) throw OutcomeUnknown("the stored request has too many arguments");
+            using Pending = typename Idempotent<R(A...)>::Pending;
+            return function.handler_for(std::apply(
+                [&](const auto&... args) { return std::make_shared<Pending>(function.body_, args...); }, arguments));
+        };
+        return on_abandoned_with(function.engine_, function.operation_, function.body_->runner(), resume,
+                                 std::move(callback));
     }
 };
 
 }  // namespace detail
 
 /// The same for a wrapped function, whose arguments are stored with their `Codec`.
-template <class Fn, class R, class Arguments>
-AbandonedWatch on_abandoned(const Idempotent<Fn, R, Arguments>& function, AbandonedCallback callback) {
+template <class Signature>
+AbandonedWatch on_abandoned(const Idempotent<Signature>& function, AbandonedCallback callback) {
     return detail::AbandonedAccess::watch(function, std::move(callback));
 }
 

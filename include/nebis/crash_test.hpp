@@ -83,6 +83,8 @@ public:
     CrashTest& given(Send prepare);
     /// Makes the keys. The default is a random number that fits an `int`.
     CrashTest& keys(std::function<std::string()> next);
+    /// Runs between each death and its retry. Reset there what the service keeps in memory, or change a price.
+    CrashTest& on_death(std::function<void()> restart);
     /// Fails the test if a point needs an operator.
     CrashTest& forbid_operator();
     /// Accepts the verdict LOCKED. Those points are then not judged.

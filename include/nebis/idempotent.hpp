@@ -2,13 +2,11 @@
 #pragma once
 
 #include "nebis/codec.hpp"
-#include "nebis/detail/outputs.hpp"
+#include "nebis/detail/body.hpp"
 #include "nebis/detail/step_arguments.hpp"
-#include "nebis/detail/wrapped.hpp"
 #include "nebis/engine.hpp"
 #include "nebis/standard.hpp"
 
-#include <array>
 #include <atomic>
 #include <coroutine>
 #include <cstddef>
@@ -46,39 +44,6 @@ void write_member(std::string& out, const std::string& name, const T& value) {
     write_json(out, value);
 }
 
-/// An argument of a call that runs later. A view of text gets its own copy of that text.
-template <class T>
-struct KeptArgument {
-    explicit KeptArgument(const T& given) : value(given) {}
-    T& get() noexcept { return value; }
-    T value;
-};
-template <class T>
-requires std::is_same_v<T, std::string_view> || std::is_same_v<T, const char*>
-struct KeptArgument<T> {
-    explicit KeptArgument(T given) {
-        if constexpr (std::is_pointer_v<T>)
-            if (given == nullptr) return;
-        text.emplace(given);
-    }
-    T& get() noexcept {
-        if constexpr (std::is_pointer_v<T>)
-            return view = text ? text->c_str() : nullptr;
-        else
-            return view = *text;
-    }
-    std::optional<std::string> text;
-    T view{};
-};
-
-/// The callable's return value. The first caller gets this object; duplicates get a decoded copy.
-template <class R>
-struct Returned {
-    std::optional<R> value;
-};
-template <>
-struct Returned<void> {};
-
 struct AbandonedAccess;
 
 }  // namespace detail
@@ -99,34 +64,33 @@ struct Called<void> {
     Answer answer;
 };
 
-template <class Fn, class R, class ArgPack, bool IsStep = false>
+template <class Signature, bool IsStep = false>
 class Idempotent;
-template <class Fn, class R, class ArgPack>
+template <class Signature>
 class Step;
 
-/// A wrapped callable. **Threads**: safe if the callable is. **Lifetime**: keeps its engine alive.
-template <class Fn, class R, bool IsStep, class... A>
-class Idempotent<Fn, R, detail::Pack<A...>, IsStep> {
+/// A wrapped callable. Its signature is that of the callable, without the parameters that Nebis passes.
+/// **Threads**: safe if the callable is. **Lifetime**: keeps its engine alive.
+template <class R, bool IsStep, class... A>
+class Idempotent<R(A...), IsStep> {
     using Kept = std::tuple<detail::KeptArgument<std::decay_t<A>>...>;
 
 public:
-    Idempotent(Engine engine, Operation operation, ArgNames names, Fn fn)
-        : engine_(std::move(engine)),
-          operation_(std::move(operation)),
-          names_(std::make_shared<const ArgNames>(std::move(names))),
-          fn_(std::make_shared<Fn>(std::move(fn))) {}
+    /// Internal; call `Engine::idempotent`.
+    Idempotent(Engine engine, Operation operation, std::shared_ptr<detail::Body<R, A...>> body)
+        : engine_(std::move(engine)), operation_(std::move(operation)), body_(std::move(body)) {}
 
     /// Blocks until there is a result. Throws what the callable throws; for duplicates, see `throw_for`.
     R operator()(A... args) const {
         Own own;
-        Answer answer = engine_.run(operation_, request(args...), handler(own, args...));
+        Answer answer = engine_.run(operation_, request(args...), body_->handler(nullptr, own, args...));
         return unwrap(called(std::move(answer), own, args...));
     }
 
     /// Like `operator()`, but reports failures in the returned answer instead of throwing.
     Called<R> call(A... args) const {
         Own own;
-        Answer answer = engine_.run(operation_, request(args...), handler(own, args...));
+        Answer answer = engine_.run(operation_, request(args...), body_->handler(nullptr, own, args...));
         return called(std::move(answer), own, args...);
     }
 
@@ -134,13 +98,10 @@ public:
     /// callable writes to a parameter `T&` does not reach the caller.
     template <class Done>
     void async(Executor& executor, Done done, A... args) const {
-        auto kept = std::make_shared<Kept>(args...);
-        Request asked = request(args...);
-        auto own = std::make_shared<Own>();
-        auto self = *this;
-        engine_.run_async(operation_, std::move(asked), self.kept_handler(own, kept), executor,
-                          [self, own, kept, done = std::move(done)](Answer answer) mutable {
-                              done(self.called(std::move(answer), *own));
+        const auto pending = std::make_shared<Pending>(body_, args...);
+        engine_.run_async(operation_, request(args...), handler_for(pending), executor,
+                          [self = *this, pending, done = std::move(done)](Answer answer) mutable {
+                              done(self.called(std::move(answer), pending->own));
                           });
     }
 
@@ -180,18 +141,16 @@ public:
         items.reserve(calls.size());
         for (const auto& call : calls)
             items.push_back({std::apply([this](const auto&... args) { return request(args...); }, call)});
-        std::vector<Own> own(calls.size());
-        auto answers = engine_.run_batch(operation_, items, [&](std::size_t index) {
-            if constexpr (Wrapped::later)
-                return std::apply([&](const auto&... args) { return handler(own[index], args...); }, calls[index]);
-            else
-                return bound([this, &one = own[index], &call = calls[index]](void* transaction, Execution& execution) {
-                    return std::apply([&](auto... args) { return invoke(execution, transaction, one, args...); }, call);
-                });
-        });
+        std::vector<std::shared_ptr<Pending>> pending;
+        pending.reserve(calls.size());
+        for (const auto& call : calls)
+            pending.push_back(
+                std::apply([this](const auto&... args) { return std::make_shared<Pending>(body_, args...); }, call));
+        auto answers =
+            engine_.run_batch(operation_, items, [&](std::size_t index) { return handler_for(pending[index]); });
         std::vector<Called<R>> all;
         all.reserve(answers.size());
-        for (std::size_t i = 0; i < answers.size(); ++i) all.push_back(called(std::move(answers[i]), own[i]));
+        for (std::size_t i = 0; i < answers.size(); ++i) all.push_back(called(std::move(answers[i]), pending[i]->own));
         return all;
     }
 
@@ -215,11 +174,19 @@ public:
     }
 
 private:
-    friend class Step<Fn, R, detail::Pack<A...>>;
+    friend class Step<R(A...)>;
     friend struct detail::AbandonedAccess;
-    using Wrapped = detail::Wrapped<Fn>;
     using Own = detail::Returned<R>;
     static constexpr bool has_outputs = (detail::OutputParameter<A> || ...);
+
+    /// What a call needs after its caller's arguments are gone.
+    struct Pending {
+        explicit Pending(std::shared_ptr<const void> kept_body, const std::decay_t<A>&... args)
+            : body(std::move(kept_body)), arguments(args...) {}
+        std::shared_ptr<const void> body;
+        Kept arguments;
+        Own own;
+    };
 
     detail::StepArguments compared_arguments(const std::decay_t<A>&... args) const {
         if (compared_) return {(*compared_)(args...)};
@@ -249,7 +216,7 @@ private:
     std::string json_of(const std::decay_t<A>&... args) const {
         std::string json = "{";
         [[maybe_unused]] std::size_t i = 0;
-        (detail::write_member(json, names_->names[i++], args), ...);
+        (detail::write_member(json, body_->names[i++], args), ...);
         json.push_back('}');
         return json;
     }
@@ -284,8 +251,8 @@ private:
         }
         if constexpr (IsStep)
             if (answer.outcome != received) detail::report_unreadable_value(*step_, answer);
-        if constexpr (Wrapped::fallible)
-            if (!result.value) Wrapped::Results::restore_error(answer, own.value, result.value);
+        if constexpr (!std::is_void_v<R>)
+            if (!result.value) body_->restore_error(answer, own, result.value);
         result.answer = std::move(answer);
         return result;
     }
@@ -307,7 +274,7 @@ private:
         if (response.tombstone) return refuse(answer, not_stored());
         std::size_t i = 0;
         std::optional<Error> error;
-        (void)((error = detail::replay_output<A>(response, names_->names[i++], args)) || ...);
+        (void)((error = detail::replay_output<A>(response, body_->names[i++], args)) || ...);
         if (error) refuse(answer, *std::move(error));
     }
 
@@ -322,107 +289,23 @@ private:
                 result.value.emplace(std::move(*own.value));
             else if (answer.response.tombstone)
                 refuse(answer, not_stored());
-            else if (auto decoded = Wrapped::Results::decode(detail::result_bytes(answer.response)))
-                result.value.emplace(std::move(*decoded));
-            else
-                refuse(answer, std::move(decoded).error());
+            else if (auto error = body_->decode(detail::result_bytes(answer.response), result.value))
+                refuse(answer, *std::move(error));
         } else if (give) {
             if constexpr (HasDefaultAnswer<R>) result.value.emplace(DefaultAnswer<R>::make(answer.message));
         }
     }
 
-    /// `args` are used only once, so they are moved into parameters `T&&`.
-    template <class... Given>
-    Response invoke(Execution& execution, void* transaction, Own& own, Given&... args) const {
-        OutputStates before;
-        if constexpr (has_outputs) before = {state_before<A>(args)...};
-        if constexpr (std::is_void_v<R>) {
-            Wrapped::call(*fn_, transaction, execution, passed<A>(args)...);
-        } else {
-            own.value.reset();  // an atomic body runs again after a deadlock
-            own.value.emplace(Wrapped::call(*fn_, transaction, execution, passed<A>(args)...));
-        }
-        return encode(own, before, args...);
-    }
-
-    /// A parameter that is taken by value gets a copy.
-    template <class Parameter, class Given>
-    static decltype(auto) passed(Given& argument) noexcept {
-        return static_cast<std::conditional_t<std::is_rvalue_reference_v<Parameter>, Given&&, Given&>>(argument);
-    }
-
-    using OutputStates = std::array<std::string, has_outputs ? sizeof...(A) : 0>;
-    /// An output argument may start with a value that its codec refuses; it then counts as changed.
-    template <class Parameter, class Given>
-    static std::string state_before(const Given& argument) {
-        try {
-            return detail::output_state<Parameter>(argument);
-        } catch (const std::exception&) {
-            return "unknown";
-        }
-    }
-
-    /// A codec that throws after the effect must not look like a handler that failed, which could run again. Inside an
-    /// uncommitted transaction it is such a failure, and rolls the effect back.
-    template <class... Given>
-    Response encode([[maybe_unused]] const Own& own, [[maybe_unused]] const OutputStates& before,
-                    [[maybe_unused]] const Given&... args) const {
-        if constexpr (Wrapped::fallible) Wrapped::throw_if_error(*fn_, *own.value);
-        try {
-            Response response{200, {}, {}, false};
-            if constexpr (!std::is_void_v<R>) response.body = Wrapped::Results::encode(*own.value);
-            if constexpr (has_outputs) {
-                std::size_t i = 0;
-                ((detail::store_output<A>(response, names_->names[i], before[i], args), ++i), ...);
-            }
-            return response;
-        } catch (...) {
-            if (Wrapped::atomic || operation_.mode() == Mode::hooked) throw;
-        }
-        return Response{has_outputs ? detail::status_with_outputs : 200, {}, {}, true};
-    }
-
-    /// Makes a blocking or atomic handler, to match the callable. `run` gets the transaction, or null.
-    template <class Run>
-    Handler bound(Run run) const {
-        if constexpr (Wrapped::atomic)
-            return Handler::atomic(Wrapped::runner(*fn_),
-                                   [run = std::move(run)](const Request&, void* transaction, Execution& execution) {
-                                       return run(transaction, execution);
-                                   });
-        else
-            return Handler(
-                [run = std::move(run)](const Request&, Execution& execution) { return run(nullptr, execution); });
-    }
-
-    /// For blocking calls. Refers to the caller's arguments, which outlive the call.
-    template <class... Given>
-    Handler handler(Own& own, Given&... args) const {
-        if constexpr (Wrapped::later)
-            return kept_handler({std::shared_ptr<void>(), &own}, std::make_shared<Kept>(args...));
-        else
-            return bound([this, &own, &args...](void* transaction, Execution& execution) {
-                return invoke(execution, transaction, own, args...);
-            });
-    }
-
-    Handler kept_handler(std::shared_ptr<Own> own, std::shared_ptr<Kept> kept) const {
-        if constexpr (Wrapped::later)
-            return Wrapped::handler(fn_, std::move(kept), [self = *this, own](Own returned) {
-                if constexpr (!std::is_void_v<R>) own->value.emplace(*std::move(returned.value));
-                return self.encode(*own, {});
-            });
-        else
-            return bound([self = *this, own, kept](void* transaction, Execution& execution) {
-                return std::apply(
-                    [&](auto&... args) { return self.invoke(execution, transaction, *own, args.get()...); }, *kept);
-            });
+    /// Returns the handler of a call whose copied arguments must outlive this function.
+    Handler handler_for(std::shared_ptr<Pending> pending) const {
+        Pending& kept = *pending;
+        return std::apply([&](auto&... args) { return body_->handler(std::move(pending), kept.own, args.get()...); },
+                          kept.arguments);
     }
 
     Engine engine_;
     Operation operation_;
-    std::shared_ptr<const ArgNames> names_;
-    std::shared_ptr<Fn> fn_;
+    std::shared_ptr<detail::Body<R, A...>> body_;
     std::shared_ptr<const runtime::StepCall> step_;  ///< null unless `IsStep`
 
     using Encoder = std::string(const std::decay_t<A>&...);
@@ -431,15 +314,21 @@ private:
     std::shared_ptr<std::atomic<Encoder*>> save_ = std::make_shared<std::atomic<Encoder*>>();
 };
 
+namespace detail {
+template <class Signature>
+using Function = Idempotent<Signature>;
+}
+
 /// If `fn` is bound to a database, as by `nebis::sqlite::atomic(db, body)`, the mode is `atomic`.
 /// **Errors**: throws `IdempotentException` if the policy is contradictory or does not fit the callable, the names do
-/// not match the parameters, the key expression names an unknown argument, or `duplicate-handler: return` has neither a
-/// ResponseProducer nor a default answer for the result type.
+/// not match the parameters, the key is in a header or names an unknown argument, or `duplicate-handler: return` has
+/// neither a ResponseProducer nor a default answer for the result type.
 template <class Names, class Fn>
 auto Engine::idempotent(Policy policy, Names names, Fn fn) const {
     using Wrapped = detail::Wrapped<Fn>;
     using R = typename Wrapped::Value;
     detail::check_result_type<Fn>();
+    detail::check_last_parameter<Fn>();
     names.members = []<class... A>(detail::Pack<A...>) {
         return std::vector<detail::ListMembers>{detail::members_of<std::decay_t<A>>()...};
     }(typename Wrapped::Args{});
@@ -462,7 +351,8 @@ auto Engine::idempotent(Policy policy, Names names, Fn fn) const {
             ErrorKind::misconfigured,
             "duplicate-handler: return needs an answer for the return type of operation '" + policy.operation + "'", {},
             "set a ResponseProducer, or specialise nebis::DefaultAnswer"));
-    return Idempotent<Fn, R, typename Wrapped::Args>(*this, std::move(operation), std::move(names), std::move(fn));
+    return detail::wrap<detail::Function>(*this, std::move(operation), std::move(names.names), std::move(fn),
+                                          typename Wrapped::Args{});
 }
 
 }  // namespace nebis

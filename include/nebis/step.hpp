@@ -19,13 +19,14 @@ Request step_request(const Execution& parent, std::string item = {});
 
 /// A wrapped step. A retry must call it with the same arguments, as far as they have a Codec. Only their digest is
 /// stored. **Threads** and **lifetime**: as for `Idempotent`.
-template <class Fn, class R, class... A>
-class Step<Fn, R, detail::Pack<A...>> {
+template <class R, class... A>
+class Step<R(A...)> {
 public:
-    using Call = Idempotent<Fn, R, detail::Pack<A...>, true>;
+    using Call = Idempotent<R(A...), true>;
 
-    Step(Engine engine, Operation operation, Fn fn)
-        : unbound_(std::move(engine), std::move(operation), positions(), std::move(fn)) {}
+    /// Internal; call `Engine::step`.
+    Step(Engine engine, Operation operation, std::shared_ptr<detail::Body<R, A...>> body)
+        : unbound_(std::move(engine), std::move(operation), std::move(body)) {}
 
     /// Runs the step, or returns its stored result. Throws like `Idempotent::operator()`.
     R operator()(const Execution& parent, A... args) const { return of(parent)(std::forward<A>(args)...); }
@@ -53,13 +54,6 @@ public:
     const Operation& operation() const noexcept { return unbound_.operation(); }
 
 private:
-    /// The names under which output parameters are stored.
-    static ArgNames positions() {
-        ArgNames made;
-        while (made.names.size() < sizeof...(A)) made.names.push_back("p" + std::to_string(made.names.size()));
-        return made;
-    }
-
     Call unbound_;
 };
 
@@ -68,11 +62,13 @@ private:
 template <class Fn>
 auto Engine::step(const Policy& parent, Policy policy, Fn fn) const {
     using Wrapped = detail::Wrapped<Fn>;
-    using R = typename Wrapped::Value;
     detail::check_result_type<Fn>();
     const TransactionRunner* const runner = Wrapped::runner(fn).get();
     Operation registered = step_operation(parent, std::move(policy), runner).value();
-    return Step<Fn, R, typename Wrapped::Args>(*this, std::move(registered), std::move(fn));
+    const typename Wrapped::Args parameters{};
+    std::vector<std::string> names;  // under which output parameters are stored
+    while (names.size() < detail::count_of(parameters)) names.push_back("p" + std::to_string(names.size()));
+    return detail::wrap<Step>(*this, std::move(registered), std::move(names), std::move(fn), parameters);
 }
 
 namespace fakes {

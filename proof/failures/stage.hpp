@@ -40,7 +40,7 @@ public:
 
 private:
     using Pay = std::function<std::string(std::string)>;
-    using Payment = Idempotent<Pay, std::string, detail::Pack<std::string>>;
+    using Payment = Idempotent<std::string(std::string)>;
     struct Told {
         std::string key;
         std::optional<std::string> receipt = {};

@@ -68,7 +68,13 @@ public:
     Watch(std::shared_ptr<Attempt> attempt, Entry& entry) : attempt_(std::move(attempt)), entry_(entry) {}
 
     CallProbe& probe() override { return *attempt_; }
-    Interruption reach(CallStage stage) override { return attempt_->reach(entry_, stage); }
+    Interruption reach(CallStage stage) override {
+        const Interruption interruption = attempt_->reach(entry_, stage);
+        const CallKind& kind = entry_.point.kind;
+        const CallStage result = kind.is_atomic || kind.is_hooked ? CallStage::recorded : CallStage::end;
+        if (attempt_->at_result_ && kind.is_outermost && stage == result) attempt_->at_result_();
+        return interruption;
+    }
     bool has_died() const override {
         const std::lock_guard lock(attempt_->mutex_);
         return entry_.has_died;
@@ -102,10 +108,12 @@ std::shared_ptr<runtime::CallWatch> Attempt::watch(const runtime::OperationState
     Entry entry{.point = {.operation = *operation.name,
                           .kind = {.is_step = request.step != nullptr,
                                    .is_lookup = request.step && settings.step_kind == StepKind::lookup,
-                                   .is_atomic = settings.mode == Mode::atomic,
+                                   .is_atomic = settings.mode == Mode::atomic || operation.is_bound,
+                                   .is_hooked = settings.mode == Mode::hooked,
                                    .has_steps = !settings.steps.empty(),
                                    .repeats_unknown = settings.on_unknown == OnUnknown::retry,
                                    .has_resolver = settings.on_unknown == OnUnknown::ask}},
+                .operation = &operation,
                 .call = std::move(call),
                 .request_of_step = request.step ? request.step->parent.get() : nullptr};
     const std::lock_guard lock(mutex_);
@@ -122,7 +130,9 @@ std::shared_ptr<runtime::CallWatch> Attempt::watch(const runtime::OperationState
 }
 
 Interruption Attempt::reach(Entry& entry, CallStage stage) {
+    const auto started = stage == CallStage::start ? entry.call.lock() : nullptr;
     const std::lock_guard lock(mutex_);
+    if (started) records_.push_back({entry.operation, started->trace_id()});
     entry.point.stage = stage;
     entry.is_in_handler = stage == CallStage::start || stage == CallStage::own_commit;
     if (!has_died_) {
@@ -171,6 +181,20 @@ Result<void> Attempt::expire_leases() {
     return {};
 }
 
+bool Attempt::release_steps_in_transactions() {
+    std::vector<std::function<void()>> ends;
+    {
+        const std::lock_guard lock(mutex_);
+        for (Entry& entry : entries_) {
+            if (!entry.end || !entry.point.kind.is_step || !entry.point.kind.is_in_transaction) continue;
+            entry.has_stopped = false;
+            ends.push_back(std::exchange(entry.end, nullptr));
+        }
+    }
+    for (const auto& end : ends) end();
+    return !ends.empty();
+}
+
 void Attempt::release() {
     std::vector<std::function<void()>> ends;
     {
@@ -195,6 +219,11 @@ bool Attempt::met_all_faults() const {
 std::vector<Point> Attempt::points() const {
     const std::lock_guard lock(mutex_);
     return points_;
+}
+
+std::vector<ClaimedRecord> Attempt::records() const {
+    const std::lock_guard lock(mutex_);
+    return records_;
 }
 
 /// The request's function may make several protected calls, and the worst answer counts. A call fails if one inside it

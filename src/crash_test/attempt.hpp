@@ -19,6 +19,7 @@ struct CallKind {
     bool is_step = false;
     bool is_lookup = false;
     bool is_atomic = false;
+    bool is_hooked = false;
     bool has_steps = false;
     bool repeats_unknown = false;  ///< it has `on-unknown: retry`
     bool has_resolver = false;
@@ -58,13 +59,22 @@ struct Reply {
     std::string_view name() const;
 };
 
+/// The record of a handler that has started.
+struct ClaimedRecord {
+    const runtime::OperationState* operation;
+    std::string trace_id;
+};
+
 /// One sending of the request. It notes the points that its calls pass, and interrupts them at its faults.
 ///
 /// After a death, each call stops at its next point. A call whose handler waits for a stopped one stops with it. The
-/// test then expires their leases, retries, counts, and only afterwards lets them end. **Threads**: safe.
+/// test then expires their leases, retries, counts, and only afterwards lets them end. A step in a transaction ends
+/// sooner, because only its request's handler can roll that back. **Threads**: safe.
 class Attempt final : public runtime::CallProbe, public std::enable_shared_from_this<Attempt> {
 public:
-    explicit Attempt(std::vector<Fault> faults) : faults_(std::move(faults)) {}
+    /// `at_result` is called once the effects of an outermost handler should be visible, before its caller goes on.
+    Attempt(std::vector<Fault> faults, std::function<void()> at_result)
+        : faults_(std::move(faults)), at_result_(std::move(at_result)) {}
 
     std::shared_ptr<runtime::CallWatch> watch(const runtime::OperationState& operation, const Request& request,
                                               std::weak_ptr<runtime::Call> call) override;
@@ -75,18 +85,22 @@ public:
     bool wait(std::chrono::milliseconds limit);
     /// Does what the servers and the clock do after a kill.
     Result<void> expire_leases();
+    /// Lets the stopped steps inside a transaction end. Returns false if there are none.
+    bool release_steps_in_transactions();
     /// Lets the stopped calls end.
     void release();
 
     bool has_died() const;
     bool met_all_faults() const;
     std::vector<Point> points() const;
+    std::vector<ClaimedRecord> records() const;
     Reply reply() const;
 
 private:
     class Watch;
     struct Entry {
         Point point;  ///< the last one that it has reached
+        const runtime::OperationState* operation;
         std::weak_ptr<runtime::Call> call;
         const void* request_of_step = nullptr;
         std::vector<const Entry*> callers = {};
@@ -102,7 +116,9 @@ private:
     mutable std::mutex mutex_;
     std::condition_variable changed_;
     std::vector<Fault> faults_;  ///< those that are still to come, in order
+    const std::function<void()> at_result_;
     std::deque<Entry> entries_;
+    std::vector<ClaimedRecord> records_;
     std::vector<Point> points_;
     std::optional<std::string> request_error_;  ///< set when the function has ended; empty if it returned
     bool has_died_ = false, is_released_ = false;

@@ -24,6 +24,10 @@ std::string remedy_for_stuck(const Reply& last) {
     if (last.kind < Reply::Kind::ran) cause = "The retries keep failing.";
     if (last.kind == Reply::Kind::no_call)
         cause = "The retry never reaches its record, because other code refuses it. Move that check into the handler.";
+    if (last.kind == Reply::Kind::stopped && last.detail.find("with other arguments") != std::string::npos)
+        cause =
+            "An argument of a step changes between attempts, as a new id, a time or a price does. Make that value in a "
+            "lookup step. To name the call to a provider, send execution.provider_key() in place of an id.";
     return last.detail.empty() ? cause : cause + " The error: " + last.detail;
 }
 
@@ -107,6 +111,18 @@ CrashReport::Row Judge::interrupted(const Observation& seen) const {
     if (made.remedy.empty() && made.verdict < Verdict::stuck && !last.detail.empty())
         made.remedy = "The last retry failed with: " + last.detail;
     return made;
+}
+
+std::vector<std::string> Judge::late_changes(const Observation& seen) const {
+    std::vector<std::string> notes;
+    for (std::size_t at = 0; seen.at_result && at < clean_.size(); ++at) {
+        const Plan::Counter& counter = plan_.counters[at];
+        if (counter.expected == Expected::at_most_once || sign_of((*seen.at_result)[at] - clean_[at]) == 0) continue;
+        notes.push_back("'" + counter.name +
+                        "' changes after the result is recorded, so a real kill can lose it, unless an outbox has it. "
+                        "If a thread of the handler changes it, wrap the handler with nebis::later.");
+    }
+    return notes;
 }
 
 Judge::Verdict Judge::verdict_of(const Observation& seen) const {
@@ -195,9 +211,15 @@ std::string Judge::remedy_for_loss(std::size_t counter, const Observation& seen)
     const std::string name = "'" + plan_.counters[counter].name + "'";
     if (sign_of(seen.effects[counter]) == -sign_of(clean_[counter]))
         return name + " is undone more often than it is done. Undo it in a step that declares undoes.";
-    if (!seen.faults.front().dies)
-        return "After the failure, the request ends without " + name + ". Let the exception out, or undo all steps " +
-               "and throw Rejected.";
+    const Fault& fault = seen.faults.front();
+    const bool has_steps = std::ranges::any_of(seen.points, [](const Point& point) { return point.kind.has_steps; });
+    if (!has_steps && fault.point.kind.is_atomic && fault.point.stage == CallStage::end &&
+        seen.retries.back().kind == Reply::Kind::ran)
+        return "After a rollback of " + fault.point.operation + ", its retry runs without " + name +
+               ", so something outside the transaction remembers the first attempt. Write that in the transaction too.";
+    if (!fault.dies)
+        return "After the failure, the request ends without " + name + ". Let the exception out" +
+               (has_steps ? ", or undo all steps and throw Rejected." : ".");
     const bool is_after_record =
         std::ranges::all_of(path_, [&](const auto& at) { return sign_of(at.second[counter]) == 0; });
     if (!is_after_record) return {};

@@ -17,6 +17,7 @@ struct Observation {
     Reply first = {};
     std::vector<Reply> retries = {};
     std::optional<Counts> before_retry = {};  ///< unless the dead attempt held a lock
+    std::optional<Counts> at_result = {};     ///< when the last handler had ended
     Counts effects = {};
     bool was_locked = false;
 
@@ -36,6 +37,8 @@ public:
     /// **Errors**: throws `CrashTestFailure` if the request has other effects than the first.
     CrashReport::Row another_request(const Observation& seen) const;
     CrashReport::Row interrupted(const Observation& seen) const;
+    /// Returns a note for each effect that came after its handler had ended. No verdict, because an outbox does too.
+    std::vector<std::string> late_changes(const Observation& seen) const;
 
 private:
     using Verdict = CrashReport::Verdict;

@@ -43,6 +43,11 @@ CrashTest& CrashTest::keys(std::function<std::string()> next) {
     return *this;
 }
 
+CrashTest& CrashTest::on_death(std::function<void()> restart) {
+    plan_->on_death = std::move(restart);
+    return *this;
+}
+
 CrashTest& CrashTest::forbid_operator() {
     plan_->forbids_operator = true;
     return *this;

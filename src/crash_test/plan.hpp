@@ -19,6 +19,7 @@ struct Plan {
     std::vector<Counter> counters = {};
     CrashTest::Send prepare = {};
     std::function<std::string()> next_key = {};
+    std::function<void()> on_death = {};
     bool forbids_operator = false;
     bool allows_locks = false;
     std::chrono::milliseconds timeout = std::chrono::seconds(30);

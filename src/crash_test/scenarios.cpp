@@ -3,9 +3,11 @@
 // failure can lead the request onto another path, such as that of its undo steps, whose points then get a second fault.
 #include "crash_test/judge.hpp"
 #include "runtime/engine/core.hpp"
+#include "runtime/maintenance/record_actions.hpp"
 
 #include <algorithm>
 #include <cstdio>
+#include <deque>
 #include <future>
 #include <random>
 #include <set>
@@ -32,8 +34,8 @@ std::string text_of_current_exception() try { throw; } catch (const std::excepti
 /// One call of the user's function, on a thread of its own.
 class Sending {
 public:
-    Sending(const Plan& plan, const std::string& key, std::vector<Fault> faults)
-        : plan_(plan), attempt_(std::make_shared<Attempt>(std::move(faults))) {
+    Sending(const Plan& plan, const std::string& key, std::vector<Fault> faults, std::function<void()> at_result = {})
+        : plan_(plan), attempt_(std::make_shared<Attempt>(std::move(faults), std::move(at_result))) {
         plan.engine.core()->context()->probe.set(attempt_);
         thread_ = std::thread([this, key] {
             try {
@@ -72,7 +74,8 @@ public:
         Judge judge(plan_, clean);
         CrashReport report;
         report.rows.push_back(judge.repeat(clean));
-        report.rows.push_back(judge.another_request(observe({})));
+        const Observation second = observe({}, true);
+        report.rows.push_back(judge.another_request(second));
         // Without working keys, every further row would only repeat that finding.
         if (std::ranges::any_of(report.rows, [this](const CrashReport::Row& row) { return fails_test(row); })) {
             notes_.insert("Not tried: any interruption, because requests go wrong without one.");
@@ -82,10 +85,15 @@ public:
             for (const Observation& seen : interrupted) report.rows.push_back(judge.interrupted(seen));
         }
         report.passed = std::ranges::none_of(report.rows, [this](const auto& row) { return fails_test(row); });
+        if (report.passed)
+            for (std::string& note : judge.late_changes(second)) notes_.insert(std::move(note));
         report.notes.assign(notes_.begin(), notes_.end());
         report.notes.emplace_back(
             "Not tried: a death inside a handler's own code, copies at once, another user, a failing store, and a "
             "client that does not retry.");
+        if (!plan_.on_death)
+            report.notes.emplace_back(
+                "Not tried: a loss of memory. Your variables survive, unless on_death() resets them.");
         return report;
     }
 
@@ -132,31 +140,74 @@ private:
                 continue;
             }
             // Only unwinding through the caller's handler could roll its transaction back.
-            if (point.kind.is_in_transaction)
+            if (point.kind.is_in_transaction && !point.kind.is_step)
                 notes_.insert("Not tried: a death in " + point.operation + ", which runs inside an atomic handler.");
             else
                 faults.push_back({point, true});
             const bool can_fail =
                 point.stage == CallStage::end || (point.stage == CallStage::start && !point.kind.is_outermost);
-            if (can_fail && !point.kind.has_steps) faults.push_back({point, false});
+            if (can_fail && (!point.kind.has_steps || point.kind.is_atomic)) faults.push_back({point, false});
         }
         return faults;
     }
 
-    Observation observe(const std::vector<Fault>& faults) {
+    Observation observe(const std::vector<Fault>& faults, bool counts_at_result = false) {
+        Observation seen = send_and_retry(faults, counts_at_result);
+        remove_open_records();
+        return seen;
+    }
+
+    /// They would alert an operator, and refuse a later start in `atomic` mode. A step comes before its request.
+    void remove_open_records() {
+        runtime::Core& core = *plan_.engine.core();
+        for (; !records_.empty(); records_.pop_back()) {
+            const auto target =
+                runtime::RecordTarget::of(*core.context(), *records_.back().operation, records_.back().trace_id);
+            const auto found = runtime::find_record(*target.store, target.trace_id);
+            if (!found || !*found || is_final((*found)->status)) continue;
+            const auto removed = runtime::purge_record(target, core.scheduler(), "made by a crash test", std::nullopt);
+            if (!removed) notes_.insert("An open record of this test remains: " + removed.error().text());
+        }
+    }
+
+    void note_records(const Attempt& attempt) {
+        for (ClaimedRecord& record : attempt.records()) records_.push_back(std::move(record));
+    }
+
+    /// Does what a kill does to the servers and to the service.
+    void complete_death(Attempt& attempt) const {
+        if (const auto expired = attempt.expire_leases(); !expired)
+            throw CrashTestFailure("The crash test cannot simulate a death: " + expired.error().text());
+        const auto deadline = std::chrono::steady_clock::now() + plan_.timeout;
+        while (attempt.release_steps_in_transactions())
+            if (!attempt.wait(plan_.timeout) || std::chrono::steady_clock::now() > deadline) fail_for_timeout();
+        if (plan_.on_death) plan_.on_death();
+    }
+
+    Observation send_and_retry(const std::vector<Fault>& faults, bool counts_at_result) {
         const std::string key = plan_.next_key ? plan_.next_key() : std::to_string(keys_(random_));
         if (plan_.prepare) plan_.prepare(key);
         const Counts before = read_counters(Counts(plan_.counters.size()));
 
         Observation seen{faults};
-        const Sending first(plan_, key, faults);
+        std::mutex reading;
+        std::deque<std::future<Counts>> readings;  // a counter may wait for a lock of the request
+        const auto count_at_result = [&] {
+            const std::lock_guard lock(reading);
+            auto& counts = readings.emplace_back(std::async(std::launch::async, [&] { return read_counters(before); }));
+            seen.at_result.reset();
+            try {
+                if (counts.wait_for(max_wait_after_lock) == std::future_status::ready) seen.at_result = counts.get();
+            } catch (const CrashTestFailure&) {}  // the next reading reports it
+        };
+        const Sending first(plan_, key, faults, counts_at_result ? std::function(count_at_result) : nullptr);
         Attempt& attempt = first.attempt();
         if (!attempt.wait(plan_.timeout)) fail_for_timeout();
         seen.points = attempt.points();
         seen.met_all_faults = attempt.met_all_faults();
         seen.first = attempt.reply();
-        if (const auto expired = attempt.has_died() ? attempt.expire_leases() : Result<void>(); !expired)
-            throw CrashTestFailure("The crash test cannot simulate a death: " + expired.error().text());
+        note_records(attempt);
+        if (attempt.has_died()) complete_death(attempt);
 
         const auto count = [&] {
             auto counts = std::async(std::launch::async, [&] { return read_counters(before); });
@@ -175,6 +226,7 @@ private:
         for (std::size_t failures = 0; failures < max_failed_retries;) {
             const Sending again(plan_, key, {});
             await(first, seen, [&](milliseconds limit) { return again.attempt().wait(limit); });
+            note_records(again.attempt());
             const Reply::Kind kind = seen.retries.emplace_back(again.attempt().reply()).kind;
             if (kind == Reply::Kind::failed) {
                 ++failures;
@@ -218,6 +270,7 @@ private:
     std::random_device random_;
     std::uniform_int_distribution<std::int32_t> keys_{100'000'000};
     std::set<std::string> notes_;
+    std::vector<ClaimedRecord> records_;  ///< of the current scenario
     bool has_found_lock_ = false;
 };
 

@@ -27,8 +27,17 @@ struct Invoice {
 Invoice function(long);
 #elif defined(CALLBACK)
 void function(std::function<void(long)>);
+#elif defined(LITERAL_RESULT)
+const char* function(long);
+#elif defined(FORGOT_ATOMIC)
+long function(Connection*);
 #else
 long function(long);
 #endif
 
-void wrap(const nebis::Engine& engine) { (void)engine.idempotent({}, nebis::args("order"), function)({}); }
+void wrap(const nebis::Engine& engine) {
+    [[maybe_unused]] const auto wrapped = engine.idempotent({}, nebis::args("order"), function);
+#ifndef FORGOT_ATOMIC
+    (void)wrapped({});
+#endif
+}

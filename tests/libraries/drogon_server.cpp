@@ -190,6 +190,12 @@ int main(int, char** argv) {
         co_return co_await by_coroutine(in);
     };
     app().registerHandler("/checkout", protect(engine, shop::checkout, checkout), {Post});
+    const auto watch = shop::resume_checkouts(engine, [book](nebis::Execution& request, const std::string& key) {
+        std::promise<nebis::Called<void>> called;
+        book.of(request).async(
+            nebis::drogon::executor(), [&](nebis::Called<void> one) { called.set_value(std::move(one)); }, key);
+        decltype(book)::Call::unwrap(called.get_future().get());
+    });
     const auto inner = engine.idempotent({.operation = "inner"}, nebis::args("key"), shop::note_run);
     const auto nested = [inner](HttpRequestPtr in) -> Task<HttpResponsePtr> {
         const auto response = co_await by_coroutine(in);

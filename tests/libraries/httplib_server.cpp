@@ -78,7 +78,7 @@ void pay(const Request& in, Response& out, Tx& tx) {
 }
 
 template <class Tx>
-void add_payments(httplib::Server& server, const nebis::Engine& engine, const auto& atomic) {
+void add_payments(httplib::Server& server, const nebis::Engine& engine, auto& watch, const auto& atomic) {
     server.Post("/pay", protect(engine, shop::by_header("pay"), atomic(&pay<Tx>)));
     const auto book = engine.step(shop::checkout, {.operation = "book"},
                                   atomic([](const std::string& key, Tx& tx) { execute(tx, shop::insert(key, "")); }));
@@ -87,6 +87,7 @@ void add_payments(httplib::Server& server, const nebis::Engine& engine, const au
                     book(request, in.get_header_value("Idempotency-Key"));
                     order(in, out);
                 }));
+    watch = shop::resume_checkouts(engine, book);
 }
 
 }  // namespace
@@ -96,6 +97,7 @@ int main(int, char** argv) {
     const std::string library = argv[2], url = argv[3];
     soci::connection_pool pool(2);
     httplib::Server server;
+    std::optional<nebis::AbandonedWatch> watch;
     server.set_default_headers({{"X-Preset", "a"}, {"X-Request-Id", "own"}, {"Content-Type", "text/html"}});
     server.Post("/orders.*", protect(engine, shop::by_header("order"), order));
     server.Post("/by-id", protect(engine, shop::by_content, [](const auto& in, auto& out) { order(in, out); }));
@@ -107,7 +109,7 @@ int main(int, char** argv) {
         [&](const auto& path, const auto& policy) { server.Post(path, protect(engine, policy, order, user)); });
     if (library == "pqxx") {
         const auto connect = [url] { return std::make_unique<pqxx::connection>(url); };
-        add_payments<pqxx::transaction_base>(server, engine,
+        add_payments<pqxx::transaction_base>(server, engine, watch,
                                              [&](auto body) { return nebis::pqxx::atomic(connect, body); });
         server.Post("/serializable",
                     protect(engine, shop::by_header("strict"),
@@ -115,7 +117,7 @@ int main(int, char** argv) {
     } else {
         for (const std::size_t i : {0, 1})
             pool.at(i).open(library == "mysql" ? *factory_mysql() : *factory_postgresql(), url);
-        add_payments<soci::session>(server, engine, [&](auto body) { return nebis::soci::atomic(pool, body); });
+        add_payments<soci::session>(server, engine, watch, [&](auto body) { return nebis::soci::atomic(pool, body); });
         server.Post("/serializable", protect(engine, shop::by_header("strict"),
                                              nebis::soci::atomic(pool, &pay<soci::session>,
                                                                  {.isolation = nebis::Isolation::serializable})));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <nebis/http_route.hpp>
 #include <nebis/nebis.hpp>
 #include <unistd.h>
 
@@ -60,6 +61,19 @@ inline constexpr const char* set_serializable = "SET TRANSACTION ISOLATION LEVEL
 /// On PostgreSQL, the account 0 violates a deferred constraint.
 inline std::string insert(const std::string& key, const std::string& action) {
     return "INSERT INTO paid VALUES ('" + key + "', " + (action == "bad-commit" ? "0" : "1") + ")";
+}
+
+/// Finishes the abandoned checkouts, if the folder has the file `resume`. `book(execution, key)` calls the step.
+inline std::optional<nebis::AbandonedWatch> resume_checkouts(const nebis::Engine& engine, auto book) {
+    if (!std::filesystem::exists("resume")) return std::nullopt;
+    const auto resume = [book](const nebis::Request& request, nebis::Execution& execution) {
+        const std::string key = *request.header("Idempotency-Key").value();
+        book(execution, key);
+        note_run(key);
+        return nebis::http::Reply{201, "resumed"};
+    };
+    return nebis::http::on_abandoned(engine, checkout, resume,
+                                     [](const nebis::AbandonedRequest&) { return nebis::AbandonedAction::resume; });
 }
 
 }  // namespace shop

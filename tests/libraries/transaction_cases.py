@@ -68,6 +68,18 @@ class TransactionCases:
         self.key += "-step"
         self.assert_paid_once("/checkout")
 
+    def test_a_killed_request_that_nobody_retries_is_resumed(self):
+        (self.folder / "resume").touch()
+        self.addCleanup((self.folder / "resume").unlink)
+        settings = SHORT_LEASE | {"scheduler-interval-millis": 200}
+        server = self.launch(self.stack, settings)
+        self.hold("/checkout", to=server)
+        server.kill()
+        self.launch(self.stack, settings)
+        wait_for("the resumed run", lambda: (self.folder / "runs").read_text().count(self.key) == 2)
+        answer = self.until_final("/checkout")
+        self.assertEqual((answer.status, answer.body, self.rows()), (201, "resumed", 1))
+
     def test_a_paused_owner_is_fenced_off(self):
         server = self.launch(self.stack, SHORT_LEASE)
         first = self.hold("/pay", to=server)

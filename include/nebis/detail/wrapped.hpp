@@ -85,6 +85,11 @@ struct SplitLast<Pack<Only>, Done...> {
 template <class First, class Second, class... Rest, class... Done>
 struct SplitLast<Pack<First, Second, Rest...>, Done...> : SplitLast<Pack<Second, Rest...>, Done..., First> {};
 
+template <class... P>
+constexpr std::size_t count_of(Pack<P...>) {
+    return sizeof...(P);
+}
+
 template <class R>
 concept CoroutineResult = requires {
     typename R::promise_type;
@@ -185,6 +190,8 @@ constexpr void check_result_type() {
         static_assert(storable,
                       "nebis: this function returns its errors; include nebis/fallible.hpp and pass "
                       "nebis::fallible(function, meaning). With a Codec alone, an error would count as a success");
+    else if constexpr (std::is_convertible_v<R, std::string_view>)
+        static_assert(storable, "nebis: this function returns text that it does not own; return std::string");
     else
         static_assert(
             storable,
@@ -192,6 +199,17 @@ constexpr void check_result_type() {
             "BOOST_DESCRIBE_STRUCT it and the types inside it (each needs a default constructor and assignable "
             "members that own their data), include nebis/nlohmann.hpp or nebis/protobuf.hpp for their types, "
             "or specialise nebis::Codec");
+}
+
+/// A connection is passed by a pointer, or cannot be copied.
+template <class Fn>
+constexpr void check_last_parameter() {
+    using Last = std::decay_t<typename SplitLast<typename Wrapped<Fn>::Args>::Last>;
+    if constexpr (!Wrapped<Fn>::atomic && !std::is_void_v<Last>)
+        static_assert(JsonWritable<Last> || (!std::is_pointer_v<Last> && std::is_copy_constructible_v<Last>),
+                      "nebis: the last parameter of this function cannot be written as JSON. If it is a transaction, "
+                      "remove it, or pass nebis::sqlite::atomic(database, function) or your database's `atomic`; "
+                      "otherwise specialise nebis::JsonOf");
 }
 
 }  // namespace nebis::detail

@@ -66,6 +66,8 @@ public:
     Result<void> simulate_crash();
     /// For a request with steps whose handler runs in the program's own transaction.
     CommitPart& commit() noexcept { return commit_; }
+    /// For a crash test, while the handler runs.
+    const std::string& trace_id() const noexcept { return ctx_.execution.trace_id; }
 
     void job_done(const std::shared_ptr<Job>& job, std::optional<Error> lost) noexcept override;
     std::shared_ptr<FlightJoiner> retain() override { return shared_from_this(); }

@@ -140,10 +140,17 @@ std::optional<Error> check_key_names(const config::Settings& all, const Policy& 
                                      const identify::Identifier& identifier, const ArgNames* arguments) {
     const std::string& operation = identifier.rules().operation;
     const auto at = location_of(all, operation, "key-expression", policy.key != KeyRule());
+    const KeyRule& key = identifier.rules().key;
+    if (arguments && !policy.step_of &&
+        (key.kind() == KeyRule::Kind::header || (key.kind() == KeyRule::Kind::token && key.fields().empty())))
+        return config_error(location_of(all, operation, "key-from-header", policy.key != KeyRule()),
+                            "the key of operation '" + operation + "' is in the header " + key.text() +
+                                ", but a wrapped function has no headers",
+                            "pass the key as an argument, and name that in the policy, as in .key = \"#key\"");
     const std::string subject = "the key expression of operation '" + operation + "'";
     if (const auto unknown = identify::check_roots(identifier, arguments ? &arguments->names : nullptr))
         return unknown_root_error(at, subject, *unknown, arguments != nullptr);
-    if (const auto unknown = find_unknown_member(identifier.rules().key, arguments))
+    if (const auto unknown = find_unknown_member(key, arguments))
         return config_error(at, subject + " names the member '" + unknown->name + "', which its type does not have",
                             unknown->hint);
     return check_field_names(all, policy, arguments);

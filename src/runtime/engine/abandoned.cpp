@@ -90,27 +90,34 @@ AbandonedRequest runtime::describe_abandoned(const Engine& engine, const Request
 
 AbandonedWatch on_abandoned(const Engine& engine, const Operation& operation, Handler handler,
                             AbandonedCallback callback) {
+    return detail::on_abandoned_with(
+        engine, operation, handler.runner(), [handler](const Request&) { return handler; }, std::move(callback));
+}
+
+AbandonedWatch detail::on_abandoned_with(const Engine& engine, const Operation& operation,
+                                         std::shared_ptr<TransactionRunner> runner,
+                                         std::function<Handler(const Request&)> handler_for,
+                                         AbandonedCallback callback) {
     // It returns only if the handler is to run.
-    const auto decide = [engine, callback = std::move(callback)](const Request& request, const Execution& execution) {
+    const auto decide = [engine, handler_for = std::move(handler_for), callback = std::move(callback)](
+                            const Request& request, const Execution& execution) {
         const AbandonedRequest abandoned = runtime::describe_abandoned(engine, request, execution);
         const AbandonedAction action = ask_callback(callback, abandoned);
-        if (action == AbandonedAction::resume && execution.state()->steps->may_resume()) return;
+        if (action == AbandonedAction::resume && execution.state()->steps->may_resume()) return handler_for(request);
         abandoned.undo();
         if (action == AbandonedAction::end) throw Rejected("The request was not finished, and has been cancelled.");
         if (action == AbandonedAction::wait) throw runtime::CallbackWaits();
         throw std::runtime_error("the callback has asked to resume a request that cannot resume");
     };
-    const auto own = std::make_shared<const Handler>(std::move(handler));
-    const auto in_transaction = [decide, own](const Request& request, void* transaction, Execution& execution) {
-        decide(request, execution);
-        return own->in_transaction()(request, transaction, execution);
+    const auto in_transaction = [decide](const Request& request, void* transaction, Execution& execution) {
+        return decide(request, execution).in_transaction()(request, transaction, execution);
     };
-    const auto plain = [decide, own](const Request& request, Execution execution, const Completion& completion) {
-        decide(request, execution);
-        own->later() ? own->later()(request, execution, completion)
-                     : completion.answer(own->blocking()(request, execution));
+    const auto plain = [decide](const Request& request, Execution execution, const Completion& completion) {
+        const Handler own = decide(request, execution);
+        own.later() ? own.later()(request, execution, completion)
+                    : completion.answer(own.blocking()(request, execution));
     };
-    const Handler deciding = own->runner() ? Handler::atomic(own->runner(), in_transaction) : Handler::later(plain);
+    const Handler deciding = runner ? Handler::atomic(std::move(runner), in_transaction) : Handler::later(plain);
     return runtime::watch_abandoned(operation,
                                     [=](const Request& request) { engine.run(operation, request, deciding); })
         .value();

@@ -13,6 +13,7 @@
 #include <csignal>
 #include <fstream>
 #include <map>
+#include <set>
 
 namespace nebis::test {
 namespace {
@@ -118,6 +119,63 @@ protected:
     const std::string records_ = RecordTable::fresh_name(), rows_ = records_ + "_rows";
     TemporaryFolder folder_;
 };
+
+/// An order that saves its row, charges a card at a bank that accepts keys, and commits.
+class PaymentInTransaction : public OnSql {
+protected:
+    PaymentInTransaction() { database().session()->run("CREATE TABLE " + rows_ + " (id VARCHAR(50) PRIMARY KEY)"); }
+
+    /// `argument` makes what the order passes to its charge.
+    CrashTest order_with(std::function<long()> argument) {
+        const Policy policy{.operation = "order", .key = "#order", .steps = {"charge"}};
+        const auto charge = engine_.step(policy, {.operation = "charge", .on_unknown = OnUnknown::retry},
+                                         [this](long, Execution& step) { keys_.emplace(step.key()); });
+        const auto body = [=, this](const std::string& order, void* transaction, Execution& request) {
+            EXPECT_EQ(database().error_of(transaction, "INSERT INTO " + rows_ + " VALUES ('" + order + "')"), "");
+            charge(request, argument());
+        };
+        CrashTest test(engine_,
+                       engine_.idempotent(policy, args("order"), Atomic<void*, decltype(body)>{sql_.runner, body}));
+        test.effect("charges", [this] { return keys_.size(); }).effect("rows", [this] {
+            return std::stoi(database().session()->run("SELECT count(*) FROM " + rows_));
+        });
+        return test;
+    }
+
+    const std::string records_ = RecordTable::fresh_name(), rows_ = records_ + "_rows";
+    const SqlDatabase sql_ = database().database();
+    const Engine engine_ =
+        Engine::make({.store = sql_.store(records_),
+                      .options = {.sets = {"service=shop", "budget-millis=20s", "lock-expire-millis=60s"},
+                                  .use_environment = false},
+                      .log = [](const std::string&) {}})
+            .value();
+    std::set<std::string> keys_;
+};
+
+TEST_P(PaymentInTransaction, is_finished_after_each_fault_without_an_operator) {
+    const CrashReport report = order_with([] { return 990; }).forbid_operator().run();
+    EXPECT_TRUE(report.passed) << report.text();
+    for (const char* scenario : {"die at the return of order.charge", "die after recording order.charge",
+                                 "die before the commit of order", "fail before the commit of order"})
+        EXPECT_EQ(std::ranges::count(report.rows, scenario, &CrashReport::Row::scenario), 1) << scenario;
+}
+
+TEST_P(PaymentInTransaction, is_stuck_with_a_new_id_in_each_attempt) {
+    long ids = 0;
+    const CrashReport report = order_with([&] { return ++ids; }).run();
+    EXPECT_FALSE(report.passed);
+    EXPECT_NE(report.text().find("STUCK: An argument of a step changes"), std::string::npos) << report.text();
+}
+
+TEST_P(PaymentInTransaction, is_stuck_with_a_price_that_changes_before_the_retry) {
+    long price = 990;
+    const CrashReport report = order_with([&] { return price; }).on_death([&] { ++price; }).run();
+    EXPECT_FALSE(report.passed);
+    EXPECT_NE(report.text().find("Make that value in a lookup step"), std::string::npos) << report.text();
+}
+
+NEBIS_ON_SQL(PaymentInTransaction);
 
 TEST_P(RealKills, leave_what_the_crash_test_reports) {
     CrashReport report;

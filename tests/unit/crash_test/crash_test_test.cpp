@@ -151,6 +151,65 @@ TEST_F(CrashTests, a_charge_in_the_handlers_own_transaction_is_doubled) {
     CrashTest(engine_, pay).effect("rows", [this] { return orders(); }).verify();
 }
 
+TEST_F(CrashTests, it_removes_its_own_unknown_records_and_no_others) {
+    const auto pay = protect([this](const std::string& order) {
+        if (order == "real") throw OutcomeUnknown("no reply");
+        ++charges_;
+    });
+    EXPECT_THROW(pay("real"), OutcomeUnknown);
+    std::vector<std::string> keys;
+    const CrashReport report = of(pay).given([&](const std::string& key) { keys.push_back(key); }).run();
+    ASSERT_THAT(scenarios(report, Verdict::needs_operator), Not(IsEmpty()));
+    for (const std::string& key : keys) {
+        const auto record = engine_.inspect(pay.operation(), pay.request(key)).value();
+        EXPECT_TRUE(!record || record->status == RecordStatus::success) << key;
+    }
+    EXPECT_EQ(engine_.inspect(pay.operation(), pay.request("real")).value()->status, RecordStatus::unknown);
+}
+
+TEST_F(CrashTests, a_set_in_memory_hides_a_double_charge_until_a_death_clears_it) {
+    std::set<std::string> charged;
+    CrashTest test = of(protect(sqlite::atomic(database_, [&](const std::string& order, sqlite3*) {
+        if (charged.insert(order).second) ++charges_;
+    })));
+    const CrashReport blind = test.run();
+    EXPECT_TRUE(blind.passed) << blind.text();
+    EXPECT_THAT(blind.text(), HasSubstr("Your variables survive, unless on_death() resets them"));
+    const CrashReport report = test.on_death([&] { charged.clear(); }).run();
+    EXPECT_THAT(scenarios(report, Verdict::doubled), ElementsAre("die before the commit of pay"));
+    EXPECT_THAT(report.text(), Not(HasSubstr("Your variables survive")));
+}
+
+TEST_F(CrashTests, an_effect_that_a_worker_has_yet_to_make_gets_a_note) {
+    std::atomic<int> queued = 0;
+    const auto pay = protect([&](const std::string&) { ++queued; });
+    std::atomic<bool> is_in_call = false;
+    const auto request = [&](const std::string& key) {
+        is_in_call = true;
+        (void)pay.call(key);
+        is_in_call = false;
+    };
+    // The worker gets to the queue once the call has returned, or its thread has stopped.
+    const auto sent = [&] { return is_in_call ? charges_.load() : charges_ += queued.exchange(0); };
+    const auto report = CrashTest(engine_, request).effect("mails", sent).on_death([&] { is_in_call = false; }).run();
+    EXPECT_TRUE(report.passed) << report.text();
+    EXPECT_THAT(report.notes, Contains(testing::AllOf(HasSubstr("'mails' changes after"), HasSubstr("nebis::later"))));
+    EXPECT_THAT(CrashTest(engine_, pay).effect("queued", [&] { return queued.load(); }).run().text(),
+                Not(HasSubstr("nebis::later")));
+}
+
+TEST_F(CrashTests, a_mark_outside_the_transaction_is_named_as_the_cause_of_a_loss) {
+    std::set<std::string> seen;
+    const auto book = protect(sqlite::atomic(database_, [&](const std::string& order, sqlite3* transaction) {
+        if (seen.insert(order).second) insert(transaction, order);
+    }));
+    const CrashReport report = CrashTest(engine_, book).effect("rows", [this] { return orders(); }).run();
+    EXPECT_THAT(scenarios(report, Verdict::lost),
+                ElementsAre("die before the commit of pay", "fail before the commit of pay"));
+    EXPECT_THAT(report.text(), HasSubstr("something outside the transaction remembers the first attempt"));
+    EXPECT_THAT(report.text(), Not(HasSubstr("undo all steps")));
+}
+
 TEST_F(CrashTests, a_resolver_may_refuse_only_what_did_not_happen) {
     struct Refuses : OutcomeResolver {
         Resolution resolve(const Record&, Deadline) override { return {Resolution::Kind::refused, {422, {}, "no"}}; }
@@ -320,6 +379,15 @@ TEST_F(CrashTestsWithSteps, a_request_that_is_stopped_for_good_is_stuck) {
                                }).run();
     EXPECT_THAT(scenarios(report, Verdict::stuck), Contains("die before checkout.ship"));
     EXPECT_THAT(report.text(), HasSubstr("The request is stopped, because"));
+}
+
+TEST_F(CrashTestsWithSteps, a_new_id_for_a_step_gets_its_remedy) {
+    const auto pay = step("charge", charge());
+    int ids = 0;
+    const CrashReport report =
+        checkout([&](const std::string&, Execution& request) { pay(request, std::to_string(++ids)); }).run();
+    EXPECT_THAT(scenarios(report, Verdict::stuck), Contains("die after recording checkout.charge"));
+    EXPECT_THAT(report.text(), HasSubstr("Make that value in a lookup step"));
 }
 
 TEST_F(CrashTestsWithSteps, a_charge_in_a_lookup_is_doubled) {

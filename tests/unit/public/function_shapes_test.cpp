@@ -166,6 +166,48 @@ TEST_F(FunctionShapes, a_request_that_ends_later_can_have_a_callback_for_abandon
     EXPECT_EQ(checkout(4), 4);
 }
 
+TEST_F(FunctionShapes, a_class_can_name_the_type_of_any_wrapped_function_or_step) {
+    struct Shop {
+        nebis::Idempotent<Result<long>(long)> pay;
+        nebis::Step<std::string(long)> ship;
+        nebis::Idempotent<std::string(long)> checkout;
+    };
+    const nebis::Policy policy{.operation = "checkout", .key = "#order", .steps = {"ship"}};
+    const auto pay = [&](long, nebis::Done<Result<long>> done) { done(++runs_); };
+    const auto ship = engine_.step(policy, {.operation = "ship"}, [](long order) { return std::to_string(order); });
+    const Shop shop{wrap(nebis::fallible(nebis::later(pay))), ship,
+                    engine_.idempotent(policy, nebis::args("order"),
+                                       [&](long order, nebis::Execution& request) { return ship(request, order); })};
+    const auto watch = nebis::on_abandoned(shop.checkout, [](const auto&) { return nebis::AbandonedAction::resume; });
+    EXPECT_EQ(shop.pay(7).value(), 1);
+    EXPECT_EQ(shop.pay.call(7).answer.outcome, Outcome::replayed);
+    EXPECT_EQ(shop.checkout(7), "7");
+}
+
+TEST_F(FunctionShapes, a_key_in_a_header_is_refused_when_the_function_is_wrapped) {
+    const auto with_key = [&](const nebis::KeyRule& key) {
+        return engine_.idempotent({.operation = "pay", .key = key}, nebis::args("key"), [](long id) { return id; });
+    };
+    EXPECT_THAT([&] { with_key(nebis::header("Idempotency-Key")); },
+                ThrowsMessage<nebis::IdempotentException>(HasSubstr("a wrapped function has no headers")));
+    EXPECT_EQ(with_key("#key")(7), 7);
+}
+
+TEST_F(FunctionShapes, an_atomic_body_that_runs_again_gets_its_argument_again) {
+    auto take = [](std::string&& order, void*) { return std::string(std::move(order)); };
+    using Function = nebis::Atomic<void*, decltype(take)>;
+    nebis::detail::BodyOf<Function, std::string, std::string&&> body({"order"}, {nullptr, take}, nebis::Mode::atomic);
+    nebis::detail::Returned<std::string> own;
+    std::string order = "an order that is too long for a small string";
+    const nebis::Handler twice = body.handler(nullptr, own, order);
+    engine_.run(engine_.operation({.operation = "take"}).value(), {},
+                nebis::Handler([&](const nebis::Request& request, nebis::Execution& execution) {
+                    twice.in_transaction()(request, nullptr, execution);
+                    return twice.in_transaction()(request, nullptr, execution);
+                }));
+    EXPECT_EQ(own.value, "an order that is too long for a small string");
+}
+
 TEST_F(FunctionShapes, fifty_coroutines_wait_on_one_thread) {
     namespace asio = boost::asio;
     asio::io_context io;

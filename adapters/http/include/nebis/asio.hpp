@@ -39,8 +39,8 @@ namespace detail {
 
 template <class Wrapped>
 struct CalledOf;
-template <class Fn, class R, class Args, bool IsStep>
-struct CalledOf<Idempotent<Fn, R, Args, IsStep>> {
+template <class R, class... A, bool IsStep>
+struct CalledOf<Idempotent<R(A...), IsStep>> {
     using Value = R;
     using type = Called<R>;
 };

@@ -57,6 +57,9 @@ public:
     void answer_async(Result<Request> request, std::shared_ptr<const Handler> handler, Executor& handlers,
                       std::function<void(Served)> send, std::stop_token gone = {}) const;
 
+    /// `nebis::on_abandoned` for this route. `resume` runs the request in place of the server's handler.
+    AbandonedWatch on_abandoned(Handler resume, AbandonedCallback callback) const;
+
     /// True if nothing says what this exception means, so it would block the key. An adapter may then ask the server's
     /// exception handler first, and use its response as the handler's if that `is_refusal`.
     bool may_be_refusal(const std::exception_ptr& failure) const;
@@ -75,6 +78,16 @@ private:
     Engine engine_;
     std::shared_ptr<const State> state_;
 };
+
+/// `nebis::on_abandoned` for the route with this policy, in any server. The server's own request no longer exists, so
+/// `resume(request, execution)` does the handler's work from the stored one, and returns the `Reply` that retries get.
+/// If the handler is `atomic(…)`, so is `resume`. **Errors**: throws those of `Route` and `nebis::on_abandoned`.
+template <class Resume>
+AbandonedWatch on_abandoned(const Engine& engine, Policy policy, Resume resume, AbandonedCallback callback) {
+    Handler handler = detail::handler_of(std::move(resume));
+    const Route route(engine, std::move(policy), handler.runner());
+    return route.on_abandoned(std::move(handler), std::move(callback));
+}
 
 /// A mistake in the set-up of a route. Unless it is an error, the application should start with a warning.
 struct RouteProblem {

@@ -39,11 +39,6 @@ struct Pattern {
     bool is_regex = false;
 };
 
-template <class... P>
-constexpr std::size_t count_of(Pack<P...>) {
-    return sizeof...(P);
-}
-
 /// A route that is declared before the engine exists.
 struct PluginRoute {
     std::function<Policy()> policy;
@@ -110,7 +105,7 @@ auto protect_method(Fn method, Policy (*policy)(), const Pattern& pattern) {
         return protect_method(Atomic<const Transaction&, Fn>{nullptr, std::move(method)}, policy, pattern);
     } else {
         const typename ShapeOf<Fn>::Parameters parameters{};
-        return bind_to(add_route({policy, kind_of<Fn>, nullptr, false, pattern, count_of(parameters)}),
+        return bind_to(add_route({policy, kind_of<Fn>, nullptr, false, pattern, nebis::detail::count_of(parameters)}),
                        std::move(method), parameters);
     }
 }

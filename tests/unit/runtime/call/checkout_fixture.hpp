@@ -95,7 +95,7 @@ protected:
     std::vector<Policy> more_steps_;  ///< for the next `deploy`
     Engine engine_{nullptr};
     Operation checkout_;
-    std::map<std::string, Step<Effect, std::string, detail::Pack<std::string>>> steps_;
+    std::map<std::string, Step<std::string(std::string)>> steps_;
 
 private:
     std::string perform(const std::string& effect, const Execution& execution) {

@@ -41,7 +41,7 @@ protected:
     struct Shop {
         Engine engine;
         Policy policy;
-        std::map<std::string, Step<Effect, std::string, detail::Pack<>>> steps = {};
+        std::map<std::string, Step<std::string()>> steps = {};
 
         std::string call(const std::string& name, const Execution& parent, std::string item = {}) const {
             return steps.at(name).of(parent, std::move(item))();
