@@ -200,11 +200,9 @@ TEST_F(FunctionShapes, an_atomic_body_that_runs_again_gets_its_argument_again) {
     nebis::detail::Returned<std::string> own;
     std::string order = "an order that is too long for a small string";
     const nebis::Handler twice = body.handler(nullptr, own, order);
-    engine_.run(engine_.operation({.operation = "take"}).value(), {},
-                nebis::Handler([&](const nebis::Request& request, nebis::Execution& execution) {
-                    twice.in_transaction()(request, nullptr, execution);
-                    return twice.in_transaction()(request, nullptr, execution);
-                }));
+    wrap([&](long, nebis::Execution& execution) {
+        for (int run = 0; run < 2; ++run) twice.in_transaction()({}, nullptr, execution);
+    })(7);
     EXPECT_EQ(own.value, "an order that is too long for a small string");
 }
 
