@@ -44,6 +44,7 @@ const std::vector<Row>& rows() {
         {KNOB(flag_changes), {0, 0, 40}},
         {KNOB(abandoned), {0, 0, 1, 2}},
         {KNOB(undo_steps), {0, 1, 2}},
+        {KNOB(in_transaction), {0, 0, 1}},
 
         {KNOB(interrupt_ppm), {1000, 100, 10'000, 50'000, 200'000}},
         {KNOB(nap_ppm), {0, 20, 200, 1000}, true},

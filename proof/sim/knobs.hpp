@@ -26,10 +26,11 @@ struct Plan {
     // generated programs
     std::int64_t programs = 0;  ///< 1: they take the place of `workload`
     std::int64_t program_size = 0;
-    std::int64_t step_failures = 0;  ///< percent of the tries of a step
-    std::int64_t flag_changes = 0;   ///< percent of the attempts of a request
-    std::int64_t abandoned = 0;      ///< 1: a callback resumes abandoned requests; 2: it also undoes them
-    std::int64_t undo_steps = 0;     ///< 1: programs with declared undo steps; 2: also with debits and coupons
+    std::int64_t step_failures = 0;   ///< percent of the tries of a step
+    std::int64_t flag_changes = 0;    ///< percent of the attempts of a request
+    std::int64_t abandoned = 0;       ///< 1: a callback resumes abandoned requests; 2: it also undoes them
+    std::int64_t undo_steps = 0;      ///< 1: programs with declared undo steps; 2: also with debits and coupons
+    std::int64_t in_transaction = 0;  ///< 1: each program runs in a transaction, which books the order
     bool has_callback() const noexcept { return abandoned != 0; }
 
     // the threads

@@ -29,7 +29,7 @@ struct Opening {
     std::shared_ptr<const Copies<BeginRequest>> begin;
     std::uint64_t version = 0;
     bool inside = false;
-    bool unprotected = false;  ///< there is no record to lock
+    bool locks_nothing = false;  ///< there is no record, or its steps must be able to write it
     Nanos until = 0;
 };
 
@@ -38,7 +38,7 @@ void try_to_open(RecordServer& server, const std::shared_ptr<const Opening>& wor
     const BeginRequest& begin = work->begin->requests.front();
     Opened opened;
     opened.transaction = transaction;
-    if (work->unprotected)
+    if (work->locks_nothing)
         opened.mine = true;
     else if (work->inside)
         opened.begun = server.claim(transaction, begin);
@@ -53,16 +53,16 @@ void try_to_open(RecordServer& server, const std::shared_ptr<const Opening>& wor
 }
 
 /// BEGIN and the record's lock, in one trip. It waits for others, but not for ever.
-auto opening(RecordServer& server, const AtomicClaim& claim, Nanos until) {
+auto opening(RecordServer& server, const AtomicClaim& claim, Nanos until, Nanos idle) {
     BeginRequest begin = claim.begin;
     begin.trace_id = claim.trace_id;
     begin.owner = claim.owner;
     const Nanos patience = claim.lock_wait.count() > 0 ? claim.lock_wait.count() * milli : 100 * milli;
-    const auto work = std::make_shared<const Opening>(Opening{copies(std::span<const BeginRequest>(&begin, 1)),
-                                                              claim.version, claim.inside, claim.unprotected,
-                                                              std::min(until, Schedule::the().now() + patience)});
-    return [&server, work](std::function<void(Opened)> answer) {
-        try_to_open(server, work, server.open(idle_in_transaction), std::move(answer));
+    const auto work = std::make_shared<const Opening>(
+        Opening{copies(std::span<const BeginRequest>(&begin, 1)), claim.version, claim.inside,
+                claim.unprotected || claim.has_steps, std::min(until, Schedule::the().now() + patience)});
+    return [&server, work, idle](std::function<void(Opened)> answer) {
+        try_to_open(server, work, server.open(idle), std::move(answer));
     };
 }
 
@@ -79,7 +79,8 @@ public:
 
     AtomicReport run(const AtomicClaim& claim, Execution& execution, const Body& body, Deadline deadline) override {
         const Nanos until = std::min(moment_of(deadline), Schedule::the().now() + longest_statement);
-        auto opened = wire_.ask<Opened>(opening(server_, claim, until), until, Wire::Way::once);
+        const Nanos idle = claim.has_steps ? moment_of(deadline) - Schedule::the().now() : idle_in_transaction;
+        auto opened = wire_.ask<Opened>(opening(server_, claim, until, idle), until, Wire::Way::once);
         if (!opened.reply) return driver::ended(Kind::rolled_back, lost_before_commit());
         const auto transaction = opened.reply->transaction;
         const AtWorkIn here{server_, transaction};
@@ -107,6 +108,7 @@ public:
     }
 
     bool serves(const Store&) const noexcept override { return true; }
+    Result<void> check_steps(const Store&) const override { return {}; }
 
 private:
     static constexpr Nanos longest_statement = second;
@@ -116,11 +118,14 @@ private:
         const FinishRequest end = driver::end_of(claim, version, report.status, report.response);
         const Nanos until = std::min(deadline, Schedule::the().now() + longest_statement);
         const auto done = wire_.ask<bool>(
-            [&server = server_, transaction, business, alone = claim.unprotected,
+            [&server = server_, transaction, business, alone = claim.unprotected, locks_last = claim.has_steps,
              kept = copies(std::span<const FinishRequest>(&end, 1))](const auto& answer) {
+                const FinishRequest& finish = kept->requests.front();
+                if (locks_last && !alone &&
+                    !server.lock_mine(transaction, finish.trace_id, finish.version, finish.owner).has_value())
+                    server.roll_back(transaction);  // its wait for the record's lock has timed out
                 const auto effects = [&] { business.commit(); };
-                answer(alone ? server.commit(transaction, effects)
-                             : server.commit(transaction, kept->requests.front(), effects));
+                answer(alone ? server.commit(transaction, effects) : server.commit(transaction, finish, effects));
             },
             until, Wire::Way::once);
         if (!done.sent) return driver::not_committed(std::move(report), lost_before_commit());

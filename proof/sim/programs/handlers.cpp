@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "handlers.hpp"
 
+#include "model_store.hpp"
 #include "shop.hpp"
 #include "workloads/step_evidence.hpp"
 
@@ -118,27 +119,69 @@ AbandonedAction undo_request(World& world, const Engine& engine, const Abandoned
     return AbandonedAction::end;
 }
 
+Response run_program(World& world, const Engine& engine, const Request& request, Execution& execution) {
+    const AtWork here(world.evidence, execution);
+    RequestLog& log = world.shop->request(execution.trace_id());
+    if (!world.healed && world.dice.percent(static_cast<std::uint64_t>(world.plan.flag_changes))) log.flag = !log.flag;
+    trace([&] { return execution.trace_id() + " runs" + (log.flag ? " with the flag" : ""); });
+    const bool began_at_rest = world.healed;
+    EngineRun run(world, engine, request, execution);
+    const auto [end, answer, declined] = interpret(log.program, log.flag, run);
+    if (end.exception) std::rethrow_exception(end.exception);
+    if (end.exit == Exit::refused) throw Rejected("the order is refused");
+    if (end.exit != Exit::value) {
+        if (began_at_rest && !run.has_doubt()) log.threw_at_rest = execution.fencing_token();
+        throw std::runtime_error("the order has failed");
+    }
+    if (declined) log.declined.insert(execution.fencing_token());
+    return Response{declined ? 402 : 201, {}, logical_of(request) + std::string(answer_prefix) + answer};
+}
+
+/// Until the faults end, it sometimes rolls a run back and repeats it, as after a deadlock.
+class RepeatingRunner final : public TransactionRunner {
+public:
+    explicit RepeatingRunner(World& world) : world_(world), real_(model_runner(world.to_store, world.records)) {}
+
+    AtomicReport run(const AtomicClaim& claim, Execution& execution, const Body& body, Deadline deadline) override {
+        const Body repeating = [&](void* transaction) {
+            if (!world_.healed && world_.dice.percent(15)) run_in_vain(body, execution);
+            return body(transaction);
+        };
+        return real_->run(claim, execution, repeating, deadline);
+    }
+    bool serves(const Store& store) const noexcept override { return real_->serves(store); }
+    Result<void> check_steps(const Store& store) const override { return real_->check_steps(store); }
+
+private:
+    static void run_in_vain(const Body& body, const Execution& execution) {
+        Business rolled_back;
+        try {
+            body(&rolled_back);
+        } catch (const std::exception& failure) {
+            trace([&] { return execution.trace_id() + " has thrown " + failure.what(); });
+        }
+        trace([&] { return execution.trace_id() + " repeats its transaction"; });
+    }
+
+    World& world_;
+    const std::shared_ptr<TransactionRunner> real_;
+};
+
 }  // namespace
 
 Handler request_handler(World& world, const Engine& engine) {
-    return {[&world, &engine](const Request& request, Execution& execution) {
-        const AtWork here(world.evidence, execution);
-        RequestLog& log = world.shop->request(execution.trace_id());
-        if (!world.healed && world.dice.percent(static_cast<std::uint64_t>(world.plan.flag_changes)))
-            log.flag = !log.flag;
-        trace([&] { return execution.trace_id() + " runs" + (log.flag ? " with the flag" : ""); });
-        const bool began_at_rest = world.healed;
-        EngineRun run(world, engine, request, execution);
-        const auto [end, answer, declined] = interpret(log.program, log.flag, run);
-        if (end.exception) std::rethrow_exception(end.exception);
-        if (end.exit == Exit::refused) throw Rejected("the order is refused");
-        if (end.exit != Exit::value) {
-            if (began_at_rest && !run.has_doubt()) log.threw_at_rest = execution.fencing_token();
-            throw std::runtime_error("the order has failed");
-        }
-        if (declined) log.declined.insert(execution.fencing_token());
-        return Response{declined ? 402 : 201, {}, logical_of(request) + std::string(answer_prefix) + answer};
-    }};
+    if (world.plan.in_transaction == 0)
+        return {[&world, &engine](const Request& request, Execution& execution) {
+            return run_program(world, engine, request, execution);
+        }};
+    return Handler::atomic(std::make_shared<RepeatingRunner>(world),
+                           [&world, &engine](const Request& request, void* transaction, Execution& execution) {
+                               RequestLog& log = world.shop->request(execution.trace_id());
+                               static_cast<Business*>(transaction)->also([&log, attempt = execution.fencing_token()] {
+                                   log.booked.push_back(attempt);
+                               });
+                               return run_program(world, engine, request, execution);
+                           });
 }
 
 AbandonedCallback abandoned_callback(World& world, const Engine& engine) {

@@ -93,6 +93,10 @@ std::optional<proof::Violation> check_attempts(const RequestLog& log, const proo
             return violation(2, "no uninterrupted run with these effects answers '" + call.answer + "'" +
                                     (call.recorded ? "" : ", which was not recorded"));
     }
+    const auto bookings = std::ranges::count_if(log.booked, [&](std::uint64_t one) { return attempts.contains(one); });
+    if (log.has_rows && bookings != (attempts.status == RecordStatus::success ? 1 : 0))
+        return violation(2, "the request is " + std::string(to_string(attempts.status)) + ", and was booked " +
+                                std::to_string(bookings) + " times");
     if (const std::string wrong = check_standing(log, attempts, ledger); !wrong.empty()) return violation(10, wrong);
     if (!attempts.is_over() && has_effect(ledger)) return violation(10, "the request never ended");
     return std::nullopt;

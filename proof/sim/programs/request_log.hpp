@@ -20,6 +20,9 @@ struct RequestLog {
     std::set<std::uint64_t> undone_by = {};                           ///< the attempts whose callback asked to end it
     std::set<std::uint64_t> cancelled = {};                           ///< those after which an operator ended it
 
+    bool has_rows = false;                   ///< the program runs in a transaction
+    std::vector<std::uint64_t> booked = {};  ///< the attempts whose rows have committed
+
     // For the programs of `generate_with_undos`.
     bool has_undos = false;
     bool may_differ = false;   ///< it has met a bug or caught a failed undo, which a retry need not see again

@@ -24,6 +24,7 @@ RequestLog& Shop::request(const std::string& trace_id) {
         const Plan& plan = world_.plan;
         const Dice dice(plan.seed, trace_id);
         const int size = static_cast<int>(plan.program_size);
+        log.has_rows = plan.in_transaction != 0;
         log.has_undos = plan.undo_steps != 0;
         log.program = log.has_undos ? generate_with_undos(dice, size, plan.undo_steps == 2)
                                     : generate(dice, size, plan.flag_changes > 0);

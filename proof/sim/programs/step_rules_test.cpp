@@ -70,5 +70,20 @@ TEST(GeneratedPrograms, with_debits_and_coupons_pass_with_kills) {
     }
 }
 
+TEST(GeneratedPrograms, in_a_transaction_pass_with_kills_and_lost_replies) {
+    Workers workers(1);
+    for (std::uint64_t seed = 1; seed <= program_seeds; ++seed) {
+        Plan plan = plan_with_programs(seed);
+        plan.in_transaction = 1;
+        plan.undo_steps = static_cast<std::int64_t>(seed % 2);
+        plan.nodes = 2;
+        plan.kills = 2;
+        plan.lose_reply_ppm = 50'000;
+        plan.abandoned = static_cast<std::int64_t>(seed % 3);
+        const Report report = workers.run(plan);
+        EXPECT_EQ(report.end, Report::End::acquitted) << report.why << "\n  nebis-sim " << command(plan);
+    }
+}
+
 }  // namespace
 }  // namespace nebis::sim
