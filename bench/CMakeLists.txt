@@ -26,6 +26,7 @@ nebis_program(nebis-bench-engines
             engines/postgres_by_hand.cpp engines/postgres_floor.cpp engines/redis_dies.cpp engines/redis_duplicates.cpp
             engines/redis_floor.cpp engines/redis_store.cpp engines/redis_store_floor.cpp engines/rival.cpp
             engines/opensearch_store.cpp engines/repeats.cpp engines/request_cost.cpp engines/steps.cpp
+            engines/payment.cpp
             ../tests/support/servers.cpp
     LINK nebis_bench_harness Nebis::core Nebis::mysql Nebis::postgres Nebis::redis Nebis::redis_store PostgreSQL::PostgreSQL
          Nebis::elasticsearch Nebis::sqlite mariadb hiredis OpenSSL::Crypto)

@@ -27,6 +27,7 @@ std::span<const Case> cases() {
         {"postgres-claims", "`atomic` with one business insert, 8 connections to PostgreSQL", postgres_claims},
         {"mariadb-claims", "the same with MariaDB", mariadb_claims},
         {"postgres-steps", "three steps beside three separate protected calls, one caller", postgres_steps},
+        {"postgres-payment", "a step inside a transaction beside an `execute` handler, one caller", postgres_payment},
         {"postgres-clean-up", "begins while 5 million expired rows are cleaned from PostgreSQL", postgres_clean_up},
         {"mariadb-clean-up", "the same with MariaDB", mariadb_clean_up},
         {"postgres-growth-small", "begins with 10,000 and 5 million rows in PostgreSQL", postgres_growth_small},

@@ -20,6 +20,7 @@ void mongodb_store_fresh(Context& context);
 void postgres_claims(Context& context);
 void mariadb_claims(Context& context);
 void postgres_steps(Context& context);
+void postgres_payment(Context& context);
 void postgres_clean_up(Context& context);
 void mariadb_clean_up(Context& context);
 void postgres_growth(Context& context);

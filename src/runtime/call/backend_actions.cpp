@@ -436,7 +436,7 @@ bool Call::stores_response(const Action& action) const {
 /// Performs the three kinds of `finish`, and the `note` of `hooked` mode, which updates a PROCESSING record.
 Call::Next Call::finish(const Action& action) {
     using What = Action::Finish;
-    if (commit_.has_committed() && action.status == RecordStatus::success) {
+    if (ctx_.execution.steps && commit().has_committed() && action.status == RecordStatus::success) {
         FinishOutcome written;
         written.applied = true;
         return finished(std::move(written));

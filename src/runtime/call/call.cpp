@@ -154,6 +154,8 @@ void Call::adopt(Admission admission) {
     ctx_.execution.operation = ctx_.operation->name;
     ctx_.execution.owner = base::new_owner_id();
     resume_.adopt(admission.fields);
+    if (ctx_.execution.steps)
+        runner_.set_commit(std::make_unique<CommitPart>(ctx_, result_, answers_, flight_, resume_));
     step_.adopt(admission.step_id);
     must_prepare_steps_ = step_.is_step() || ctx_.execution.steps;
     ctx_.execution.marks_writes = can_mark_writes();

@@ -65,7 +65,7 @@ public:
     /// and do not let the handler answer meanwhile.
     Result<void> simulate_crash();
     /// For a request with steps whose handler runs in the program's own transaction.
-    CommitPart& commit() noexcept { return commit_; }
+    CommitPart& commit() noexcept { return *runner_.commit(); }
     /// For a crash test, while the handler runs.
     const std::string& trace_id() const noexcept { return ctx_.execution.trace_id; }
 
@@ -259,11 +259,10 @@ private:
     AttemptResult result_{ctx_};
     AnswerBuilder answers_{ctx_, result_, quota_};
     FlightMember flight_{ctx_, result_, answers_};
-    ResumePart resume_{ctx_};
-    CommitPart commit_{ctx_, result_, answers_, flight_, resume_};
-    HandlerRunner runner_{ctx_, result_, flight_, commit_};
+    HandlerRunner runner_{ctx_, result_, flight_};
     Observer observer_{ctx_, hash_, correction_, quota_, answers_};
     UnprotectedMachine unprotected_{ctx_, observer_};
+    ResumePart resume_{ctx_};
     StepPart step_{ctx_, answers_};
     Waiter waiter_;
 

@@ -73,16 +73,16 @@ Call::Next Call::run_transaction_with_steps() {
     if (report.left_writes) ctx_.execution.steps->set_own_effect(true);
 
     if (report.kind == Kind::committed) {
-        commit_.set_ending(Ending::committed);
-    } else if (report.kind == Kind::ambiguous && commit_.is_prepared()) {
+        commit().set_ending(Ending::committed);
+    } else if (report.kind == Kind::ambiguous && commit().is_prepared()) {
         ambiguous_ = telemetry::Resolved::unresolved;
         answers_.set_error(reason);
         answers_.note_store_failure();
-    } else if (report.failure && !report.left_writes && !commit_.is_prepared()) {
-        commit_.set_ending(Ending::rolled_back);
+    } else if (report.failure && !report.left_writes && !commit().is_prepared()) {
+        commit().set_ending(Ending::rolled_back);
     } else {
         // It is not the handler's exception, so no list of final exceptions may end the request with it.
-        commit_.fail(report.error || !report.failure ? reason : error_of_runner(report.failure));
+        commit().fail(report.error || !report.failure ? reason : error_of_runner(report.failure));
     }
     return handler_ended({std::nullopt, std::move(report.failure)});
 }

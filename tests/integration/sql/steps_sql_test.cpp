@@ -2,11 +2,14 @@
 // A request that calls steps in the transaction in which its rows and its result commit.
 #include "nebis/abandoned.hpp"
 #include "nebis/http_route.hpp"
+#include "nebis/postgres.hpp"
 #include "nebis/sqlite.hpp"
 #include "order_shop.hpp"
 #include "support/eventually.hpp"
 
 #include <gmock/gmock.h>
+
+#include <libpq-fe.h>
 
 #include <future>
 
@@ -361,6 +364,53 @@ TEST_P(StepsInTransactionSetUp, what_would_block_the_steps_is_refused_at_registr
 }
 
 NEBIS_ON_SQL(StepsInTransactionSetUp);
+
+TEST(StepsInTransactionGuide, a_wrapped_function_is_resumed_by_its_callback) {
+    SqlServer& server = SqlServer::shared("postgres");
+    const std::string table = RecordTable::fresh_name();
+    OrderShop::create_orders(server, table);
+    const nebis::postgres::Database db({.addresses = {server.server().address()},
+                                        .database = "postgres",
+                                        .username = "app",
+                                        .password = "app-secret",
+                                        .connect_timeout = std::chrono::seconds(10),
+                                        .create_schema = true});
+    const Engine engine = Engine::make({.store = nebis::postgres::store(db, table),
+                                        .options = {.sets = {"service=" + table}, .use_environment = false}})
+                              .value();
+    std::vector<std::string> keys;
+    bool fails = true;
+    const auto charge_card = [&](long, const std::string& key) { return keys.emplace_back(key); };
+    const auto save_order = [&](PGconn* tx, const std::string& order) {
+        EXPECT_EQ(server.error_of(tx, "INSERT INTO " + table + "_orders VALUES ('" + order + "')"), "");
+    };
+    const auto save_payment = [&](PGconn*, const std::string&, const std::string&) {
+        if (std::exchange(fails, false)) throw std::runtime_error("a deadlock");
+    };
+
+    // [payment]
+    const nebis::Policy policy{.operation = "order", .key = "#order", .steps = {"charge"}};
+    auto charge = engine.step(policy, {.operation = "charge", .on_unknown = nebis::OnUnknown::retry},
+                              [&](long cents, nebis::Execution& step) { return charge_card(cents, step.key()); });
+    auto body = [=](const std::string& order, long cents, PGconn* tx, nebis::Execution& request) {
+        save_order(tx, order);
+        std::string payment = charge(request, cents);  // a retry gets the stored value
+        save_payment(tx, order, payment);
+        return payment;
+    };
+    auto place = engine.idempotent(policy, nebis::args("order", "cents"), nebis::postgres::atomic(db, body));
+    // [/payment]
+
+    const AbandonedWatch watch = on_abandoned(place, [](const AbandonedRequest&) { return AbandonedAction::resume; });
+    EXPECT_EQ(word_of(place.call("1", 990).answer), "unfinished");
+    const Admin admin(engine);
+    ASSERT_TRUE(eventually([&] {
+        const RecordPage page = admin.list({.unfinished = true}).value();
+        for (const RecordView& view : page.records) (void)admin.ask_again(OrderShop::action_on(view));
+        return server.session()->run("SELECT count(*) FROM " + table + "_orders") == "1";
+    }));
+    EXPECT_THAT(keys, testing::ElementsAre(place("1", 990)));
+}
 
 TEST(StepsInTransactionRefusals, a_snapshot_of_the_session_fails_before_the_charge_on_postgres) {
     const SqlServer& server = SqlServer::shared("postgres");

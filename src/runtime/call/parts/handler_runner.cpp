@@ -105,8 +105,8 @@ HandlerExit HandlerRunner::run_blocking(Execution& execution) {
 }
 
 RecordStatus HandlerRunner::accept(HandlerExit&& exit) {
-    if (commit_.is_used()) {
-        const RecordStatus status = commit_.conclude(std::move(exit.response), std::move(exit.failure));
+    if (commit_ && commit_->is_used()) {
+        const RecordStatus status = commit_->conclude(std::move(exit.response), std::move(exit.failure));
         count_duration(status);
         return status;
     }
@@ -181,7 +181,7 @@ Response HandlerRunner::run_body(void* transaction, Execution& execution) {
 }
 
 Response HandlerRunner::run_body_with_steps(void* transaction, Execution& execution) {
-    commit_.repeat().value();  // a runner may run the body again
+    commit_->repeat().value();  // a runner may run the body again
     throw_if_interrupted(CallStage::start);
     Response value;
     try {
@@ -195,7 +195,7 @@ Response HandlerRunner::run_body_with_steps(void* transaction, Execution& execut
     }
     if (ctx_.engine->inherited()) exit_forked_child();
     throw_injected_fault();
-    auto response = commit_.prepare(std::move(value));
+    auto response = commit_->prepare(std::move(value));
     if (!response) throw NotExecuted("the request may not end");
     return *std::move(response);
 }

@@ -7,6 +7,7 @@
 
 #include <exception>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 
@@ -24,11 +25,14 @@ class HandlerRunner {
 public:
     using Clock = CallContext::Clock;
 
-    HandlerRunner(CallContext& context, AttemptResult& result, FlightMember& flight, CommitPart& commit) noexcept
-        : ctx_(context), result_(result), flight_(flight), commit_(commit) {}
+    HandlerRunner(CallContext& context, AttemptResult& result, FlightMember& flight) noexcept
+        : ctx_(context), result_(result), flight_(flight) {}
 
     void set_handler(const Handler* handler) noexcept { handler_ = handler; }
     const Handler& handler() const noexcept { return *handler_; }
+    void set_commit(std::unique_ptr<CommitPart> commit) noexcept { commit_ = std::move(commit); }
+    /// Null unless the request has steps.
+    CommitPart* commit() const noexcept { return commit_.get(); }
 
     /// Counts the attempt as running. Returns false if it is counted already.
     bool start_attempt(const protocol::Action& action);
@@ -70,7 +74,7 @@ private:
     CallContext& ctx_;
     AttemptResult& result_;
     FlightMember& flight_;
-    CommitPart& commit_;
+    std::unique_ptr<CommitPart> commit_;
     const Handler* handler_ = nullptr;  ///< null once a blocking caller has its answer
     Clock::time_point started_{};
     std::optional<LeaseRenewer::Slot> lease_;
