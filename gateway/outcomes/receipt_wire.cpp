@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "outcomes/receipt_wire.hpp"
 
+#include "base/credential_headers.hpp"
 #include "base/digest.hpp"
 #include "callers/fields.hpp"
 #include "callers/json_members.hpp"
@@ -136,6 +137,14 @@ std::string signed_headers(std::string_view secret, std::string_view action, std
     if (!path.empty()) append_field(lines, path_header, path);
     append_field(lines, signature_header, base::to_hex(base::hmac_sha256(secret, text)));
     return lines;
+}
+
+std::string omit_header(bool replays_cookies) {
+    std::string names, line;
+    for (const std::string_view name : base::credential_headers)
+        if (!replays_cookies || name != "Set-Cookie") names.append(names.empty() ? "" : ",").append(name);
+    append_field(line, "Nebis-Receipt-Omit", names);
+    return line;
 }
 
 std::string new_id(const Table& table) {

@@ -22,13 +22,15 @@ inline bool holds_credentials(const Header& header) noexcept {
     });
 }
 
-/// Whether HTTP defines a header as a credential or an authentication challenge. Such a header is valid for one caller
+/// The headers that HTTP defines as a credential or an authentication challenge. Such a header is valid for one caller
 /// at one time, so it is never stored or replayed, whichever entry point produced it.
+inline constexpr auto credential_headers = std::to_array<std::string_view>(
+    {"Set-Cookie", "Set-Cookie2", "Cookie", "Cookie2", "Authorization", "Proxy-Authorization", "WWW-Authenticate",
+     "Proxy-Authenticate", "Authentication-Info", "Proxy-Authentication-Info"});
+
 inline bool is_credential_header(std::string_view name) noexcept {
-    static constexpr auto names = std::to_array<std::string_view>(
-        {"Set-Cookie", "Set-Cookie2", "Cookie", "Cookie2", "Authorization", "Proxy-Authorization", "WWW-Authenticate",
-         "Proxy-Authenticate", "Authentication-Info", "Proxy-Authentication-Info"});
-    return std::ranges::any_of(names, [name](std::string_view known) { return equal_ignoring_case(known, name); });
+    return std::ranges::any_of(credential_headers,
+                               [name](std::string_view known) { return equal_ignoring_case(known, name); });
 }
 
 }  // namespace nebis::base

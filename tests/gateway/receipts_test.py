@@ -128,6 +128,8 @@ class Closing(ReceiptTest):
             now, later = f"/orders?id=now{replays}", f"/orders?id=later{replays}"
             self.shop.mishap(row)
             self.assertEqual(self.post(headers=ada, target=now).get("Set-Cookie"), "sid=new")
+            omitted = self.shop.runs[-1].get("Nebis-Receipt-Omit").split(",")
+            self.assertEqual(("Set-Cookie" in omitted, "Authorization" in omitted), (not replays, True))
             self.lose("k1", row, headers=ada, target=later)
             for target in (now, later):
                 self.assert_problem(self.post(headers=bob, target=target), 409, "other-credential")

@@ -106,6 +106,16 @@ def act(action, query):
         case "caught":
             with contextlib.suppress(DatabaseError):
                 insert(None)
+        case "timed-out":
+            slow = f"INSERT INTO entry (name) SELECT '{query['name']}' FROM (SELECT sleep(1)) AS pause"
+            connection.ensure_connection()
+            connection.connection._read_timeout = 0.5
+            try:
+                sql(slow)
+            except DatabaseError:
+                connection.close()
+                if "again" in query:
+                    sql(slow)
         case "driver-commit":
             connection.connection.commit()
             fail()

@@ -118,6 +118,13 @@ class WatchedDjangoOnMaria(Cases, support.Watching):
         self.assertEqual(self.post(then="sql-and-fail", sql="CREATE TABLE report (n int)").status, 500)
         self.assert_outcome("unsigned", 1)
 
+    def test_a_success_after_an_abandoned_write_is_not_passed_on(self):
+        self.assert_response(self.post(write="none", after="timed-out", status=202), 503, "rolled-back")
+        self.assert_outcome("closed", 0)
+        self.new_attempt()
+        self.assert_response(self.post(write="none", after="timed-out", again=1, status=202), 202, "committed")
+        self.assert_outcome("committed", 1)
+
     def test_a_task_outlives_its_request(self):
         self.assert_response(self.post("/task"), 201, "committed")
         self.await_handler()

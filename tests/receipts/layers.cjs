@@ -11,9 +11,15 @@ const max = 4;
 // Each layer sets these in its own way, which the middleware's connections must follow.
 const SETTINGS = "SET search_path TO shop; SET statement_timeout TO '50s'";
 const query_timeout = Number(process.env.QUERY_TIMEOUT ?? 0);
+const poolTimeout = Number(process.env.POOL_TIMEOUT ?? 60_000);
 
 function newPool() {
-  const pool = new (load("pg").Pool)({ connectionString: url, max, query_timeout });
+  const pool = new (load("pg").Pool)({
+    connectionString: url,
+    max,
+    query_timeout,
+    connectionTimeoutMillis: poolTimeout,
+  });
   return pool.on("error", () => {}).on("connect", (client) => client.query(SETTINGS).catch(() => {}));
 }
 
@@ -28,8 +34,25 @@ function throughTunnel() {
   return { host: "database.invalid", user: username, database: pathname.slice(1), password, stream };
 }
 
+function ofSequelize({ Sequelize, DataTypes }, firstArguments, options) {
+  const db = new Sequelize(...firstArguments, {
+    ...options,
+    logging: false,
+    pool: { max, acquire: poolTimeout },
+    hooks: { afterConnect: (client) => client.query(SETTINGS) },
+  });
+  const Entry = db.define("entry", { name: DataTypes.TEXT }, { tableName: "entry", timestamps: false });
+  return {
+    db,
+    block: (work, isolationLevel) => db.transaction({ isolationLevel }, work),
+    add: (name, transaction) => Entry.create({ name }, { transaction }),
+    sql: async (text, transaction) => (await db.query(text, { transaction }))[0],
+  };
+}
+
 module.exports = {
   load,
+  max,
   async pg() {
     const db = newPool();
     async function block(work, isolation = "READ COMMITTED") {
@@ -49,26 +72,15 @@ module.exports = {
     return { db, block, add, sql: async (text, on = db) => (await on.query(text)).rows };
   },
 
-  async sequelize() {
-    const { Sequelize, TEXT } = load("sequelize");
-    const db = new Sequelize(url, {
-      logging: false,
-      pool: { max },
-      hooks: { afterConnect: (client) => client.query(SETTINGS) },
-    });
-    const Entry = db.define("entry", { name: TEXT }, { tableName: "entry", timestamps: false });
-    return {
-      db,
-      block: (work, isolationLevel) => db.transaction({ isolationLevel }, work),
-      add: (name, transaction) => Entry.create({ name }, { transaction }),
-      sql: async (text, transaction) => (await db.query(text, { transaction }))[0],
-    };
-  },
+  sequelize: async () => ofSequelize(load("sequelize"), [url], {}),
+  sequelize7: async () =>
+    ofSequelize(load("@sequelize/core"), [], { url, dialect: "postgres", disableClsTransactions: true }),
 
   async knex() {
     const connection = process.env.TOKEN_FILE ? throughTunnel() : { connectionString: url, query_timeout };
     const afterCreate = (client, done) => client.query("SET statement_timeout TO '50s'", done);
-    const db = load("knex")({ client: "pg", connection, searchPath: ["shop"], pool: { min: 0, max, afterCreate } });
+    const pool = { min: 0, max, afterCreate, acquireTimeoutMillis: poolTimeout };
+    const db = load("knex")({ client: "pg", connection, searchPath: ["shop"], pool });
     return {
       db,
       block: (work, isolation) => db.transaction(work, { isolationLevel: isolation?.toLowerCase() }),
@@ -81,7 +93,12 @@ module.exports = {
     const { DataSource, EntitySchema } = load("typeorm");
     const columns = { id: { type: "int", primary: true, generated: true }, name: { type: "text" } };
     const Entry = new EntitySchema({ name: "entry", columns });
-    const extra = { options: "-c search_path=shop", statement_timeout: 50_000, query_timeout };
+    const extra = {
+      options: "-c search_path=shop",
+      statement_timeout: 50_000,
+      query_timeout,
+      connectionTimeoutMillis: poolTimeout,
+    };
     const db = await new DataSource({ type: "postgres", url, entities: [Entry], poolSize: max, extra }).initialize();
     return {
       db,
@@ -107,7 +124,8 @@ module.exports = {
     const { EntitySchema, MikroORM } = load("@mikro-orm/postgresql");
     const properties = { id: { type: "integer", primary: true }, name: { type: "text" } };
     const Entry = new EntitySchema({ name: "entry", properties });
-    const pool = { min: 0, max, afterCreate: (client, done) => client.query(SETTINGS, done) };
+    const afterCreate = (client, done) => client.query(SETTINGS, done);
+    const pool = { min: 0, max, afterCreate, acquireTimeoutMillis: poolTimeout };
     const { em } = await MikroORM.init({ clientUrl: url, entities: [Entry], pool, ensureDatabase: false });
     return {
       db: em,

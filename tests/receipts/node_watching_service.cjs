@@ -63,6 +63,21 @@ const writes = {
   bluebird: ({ name }) =>
     (tick ??= sleep(50).finally(() => (tick = undefined))).then(() => Bluebird.map([name], (one) => layer.add(one))),
   "timed-out": ({ sql }) => otherPool.query({ text: sql, query_timeout: 50 }).catch(() => {}),
+  async "timed-out-once"({ name }) {
+    const insert = { text: "INSERT INTO entry (name) SELECT $1::text FROM pg_sleep(0.5)", values: [name] };
+    await otherPool.query({ ...insert, query_timeout: 50 }).catch(() => otherPool.query(insert));
+  },
+  // The transactions have no statement, and end when the query has given up on the pool.
+  async "pool-is-full"() {
+    let release;
+    const released = new Promise((resolve) => (release = resolve));
+    const blocks = [];
+    for (let open = 0; open < layers.max; open++) {
+      await new Promise((begun) => blocks.push(layer.block(() => (begun(), released))));
+    }
+    await layer.sql("SELECT 1").catch(release);
+    await Promise.all(blocks);
+  },
   "bluebird-only": () => Bluebird.resolve(),
   ...(process.env.PRISMA && require(process.env.PRISMA)),
   alone: ({ name }) => layer.add(name),

@@ -1,6 +1,7 @@
 """The watching form of nebis-express, on each database layer."""
 import copy
 import secrets
+from urllib.parse import urlencode
 
 import support
 from support import HERE, installation, stage
@@ -72,6 +73,12 @@ class Cases(support.WatchingOnPostgres):
         self.new_attempt()
         self.assertEqual(self.post(write="none", session=1).headers["Idempotency-Outcome"], "final")
 
+    def test_a_time_out_of_the_pool_is_a_transient_failure(self):
+        self.url = self.launch(["POOL_TIMEOUT=1000", *self.command()])[1]
+        self.new_attempt()
+        response = self.post(body=b'{"errors": [{}]}', write="pool-is-full", status=200)
+        self.assertEqual((response.status, response.headers["Idempotency-Outcome"]), (200, "not-executed"))
+
     def test_effects_begin_while_transactions_fill_the_pool(self):
         statuses = self.in_parallel(12, lambda client, _: client.post("/check/marked", then="slow-effect").status)
         self.assertEqual(statuses, [201] * 12)
@@ -89,9 +96,17 @@ class WatchedPg(Cases):
         response = self.post(body=b'{"errors": [{}]}', write="timed-out", sql="SELECT pg_sleep(60)", status=200)
         self.assertEqual((response.status, response.headers["Idempotency-Outcome"]), (200, "not-executed"))
 
-    def test_a_success_after_an_abandoned_write_is_reported(self):
-        self.post(write="timed-out", sql="INSERT INTO entry (name) SELECT 'late' FROM pg_sleep(1)", status=202)
-        self.assert_logged("has answered 202 after a write timed out")
+    def test_a_success_after_an_abandoned_write_is_not_passed_on(self):
+        slow = f"INSERT INTO entry (name) SELECT '{self.name}' FROM pg_sleep(1)"
+        self.assert_response(self.post(write="timed-out", sql=slow, status=202), 503, "rolled-back")
+        self.assert_outcome("closed", 0)
+        self.assertEqual(self.send("POST", "/check/entries?" + urlencode(
+            {"name": self.name, "write": "timed-out", "sql": slow, "status": 202})).status, 202)
+        stage.wait_for("the write without a receipt", lambda: self.state()["rows"])
+
+    def test_an_abandoned_write_may_be_sent_again(self):
+        self.assert_response(self.post(write="timed-out-once", status=202), 202, "committed")
+        self.assert_outcome("committed", 1)
 
     def test_cancelling_a_statement_is_no_write(self):
         self.assert_result(500, "closed", 0, write="none", after="sql-and-fail", sql="SELECT pg_cancel_backend(0)")
@@ -157,6 +172,10 @@ class WatchedKnex(Cases):
 
 class WatchedTypeormUnderNest(Cases):
     framework, layer = "nest", "typeorm"
+
+
+class FurtherSequelize7(Cases):
+    framework, layer = "express", "sequelize7"
 
 
 class FurtherDrizzle(Cases):

@@ -288,6 +288,23 @@ class WatchingOnPostgres(Watching):
             self.assert_result(500, "unsigned", 0, write="none", after="sql-and-fail", sql=sql)
         self.assertEqual(len(self.sql("SELECT n FROM other")), 2 * len(statements))
 
+    def test_a_stable_function_is_a_read_unless_it_can_reach_a_write(self):
+        functions = {"note": "VOLATILE AS 'BEGIN INSERT INTO notes VALUES (1); RETURN 1; END'",
+                     "quote": "STABLE AS 'BEGIN RETURN note (); END'",
+                     "offer": "IMMUTABLE AS 'BEGIN RETURN quote(); END'",
+                     "dynamic": "STABLE AS 'BEGIN EXECUTE ''SELECT no'' || ''te()''; RETURN 1; END'",
+                     "price": "STABLE AS 'BEGIN RETURN abs(-1); END'"}
+        self.sql("CREATE TABLE notes (n int)")
+        for name, definition in functions.items():
+            self.sql(f"CREATE FUNCTION {name}() RETURNS int LANGUAGE plpgsql {definition}")
+        self.service.kill()  # it reads the functions once a minute
+        self.service.start()
+        self.service.await_ready()
+        for name in "quote", "offer", "dynamic":
+            self.assert_result(500, "unsigned", 0, write="none", after="sql-and-fail", sql=f"SELECT {name}()")
+        self.assertEqual(len(self.sql("SELECT n FROM notes")), 2 * 3)
+        self.assert_result(500, "closed", 0, write="none", after="sql-and-fail", sql="SELECT price()")
+
     def test_an_extensions_random_values_are_no_write(self):
         for extension in "pgcrypto", '"uuid-ossp"':
             self.sql(f"CREATE EXTENSION {extension}")
@@ -314,6 +331,7 @@ class WatchingOnPostgres(Watching):
 
     def test_serializable_transactions_gain_no_conflict(self):
         self.post()
+        self.control("reset")  # the middleware's copy of the table's identity is now stale
         clients = [copy.copy(self) for _ in range(3)]
         with contextlib.ExitStack() as stack:
             responses = []

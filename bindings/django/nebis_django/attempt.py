@@ -92,8 +92,9 @@ def is_driver_in_transaction(connection: Any) -> bool:
 
 
 class Attempt:
-    def __init__(self, attempt_id: str, options: Options, catalog: Catalog) -> None:
+    def __init__(self, attempt_id: str, options: Options, catalog: Catalog, omitted: frozenset[str]) -> None:
         self.id, self.options, self.catalog, self.owner = attempt_id, options, catalog, secrets.token_hex(8)
+        self.omitted = omitted
         self.is_watching = False  # from the declaration, until the view fails
         self.has_named_view = False  # NEBIS_RECEIPTS_EFFECTS declares its effects
         self.has_row = False
@@ -103,6 +104,8 @@ class Attempt:
         self.may_have_other_settings = False  # such as another role
         self.has_tried = False  # a statement might have written, or has failed transiently
         self.has_failed_transiently = False
+        # The single writes that were rolled back when the client gave up on them, and might otherwise have committed.
+        self.abandoned_writes: list[tuple[str, Any]] = []
         self.has_responded = False
         self.refusal: str | None = None
         # Held while the response is stored. A thread that the view has started may make its first write meanwhile.
@@ -148,6 +151,9 @@ class Attempt:
 
     def finish(self, response: HttpResponseBase) -> HttpResponseBase:
         """Stores the response if that is possible, and returns what is sent."""
+        if self.abandoned_writes and not reports_failure(response):
+            response.close()
+            response = Reply(503, "failed", "A write of this request timed out, and was rolled back.")
         stated = response.get(OUTCOME, "").lower()
         has_failed = response.status_code >= 500 and stated != "final"
         try:
@@ -175,7 +181,7 @@ class Attempt:
         """Stores the response in the row of a write, if there is one."""
         is_stated = response.has_header(OUTCOME)
         response.setdefault(OUTCOME, "final")
-        if table.sign(self.id, int(response.status_code), *kept_parts(response), self.owner):
+        if table.sign(self.id, int(response.status_code), *kept_parts(response, self.omitted), self.owner):
             self.has_row = True
         if not self.has_row and not is_stated:
             del response[OUTCOME]
@@ -195,7 +201,7 @@ class Attempt:
             may_pass = self.has_failed_transiently and not stated and reports_failure(response)
             if may_pass:
                 response[OUTCOME] = stated = "not-executed"
-            if not table.insert_signed(self.id, status, *kept_parts(response)):
+            if not table.insert_signed(self.id, status, *kept_parts(response, self.omitted)):
                 del response[WRITES]  # a late write may have committed its row first
                 if may_pass:
                     del response[OUTCOME]

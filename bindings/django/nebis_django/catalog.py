@@ -9,12 +9,20 @@ from .statements import Kind, kinds_of
 LIFETIME_SECONDS = 60
 HARMLESS_VOLATILE = ("^(random|clock_timestamp|gen_random_.*|gen_salt|uuid(_generate_)?v.*|(next|curr|last)val|"
                      "set_config|pg_sleep|pg_cancel_backend|pg_.*advisory.*)$")
+# The server lets a STABLE or IMMUTABLE function call one that writes, so their sources are followed.
+HARMLESS = f"""WITH RECURSIVE known AS (SELECT pg_proc.oid, lower(proname) AS name, provolatile = 'v' AS is_volatile,
+        lanname, lanname IN ('internal', 'c') AS is_compiled, pronamespace
+        FROM pg_proc JOIN pg_language ON pg_language.oid = prolang),
+    source AS (SELECT name, lanname, lower(pg_get_functiondef(oid)) AS text FROM known
+        WHERE NOT is_volatile AND NOT is_compiled AND pronamespace <> 'pg_catalog'::regnamespace),
+    call AS (SELECT name, (regexp_matches(text, '([[:alnum:]_$]+)"?[[:space:]]*[(]', 'g'))[1] AS callee FROM source),
+    writer AS (SELECT name FROM known WHERE is_volatile AND NOT (is_compiled AND name ~ '{HARMLESS_VOLATILE}')
+        UNION SELECT name FROM source WHERE lanname NOT IN ('sql', 'plpgsql') OR text ~ '[[:<:]]execute[[:>:]]'
+        UNION SELECT call.name FROM call JOIN writer ON callee = writer.name)
+    SELECT word FROM pg_get_keywords() UNION SELECT name FROM known EXCEPT SELECT name FROM writer"""
 POSTGRES = f"""SELECT quote_ident(nspname) || '.nebis_receipt', current_setting('role'),
     (SELECT identity FROM nebis_receipt WHERE id = 'table'), (SELECT horizon FROM nebis_receipt WHERE id = 'table'),
-    ARRAY(SELECT word FROM pg_get_keywords() UNION SELECT lower(proname) FROM pg_proc
-          EXCEPT SELECT lower(proname) FROM pg_proc WHERE provolatile = 'v'
-          AND NOT (proname ~ '{HARMLESS_VOLATILE}'
-                   AND prolang IN (SELECT oid FROM pg_language WHERE lanname IN ('internal', 'c'))))
+    ARRAY({HARMLESS})
     FROM pg_namespace WHERE oid = (SELECT relnamespace FROM pg_class WHERE oid = 'nebis_receipt'::regclass)"""
 MYSQL = "SELECT lower(routine_name) FROM information_schema.routines WHERE routine_type = 'FUNCTION'"
 MYSQL_WITHOUT_ROLLBACK = """SELECT lower(table_name) FROM information_schema.tables
@@ -48,10 +56,11 @@ class Catalog:
 catalogs: dict[str, Catalog] = {}
 
 
-def catalog_of(connection: Any) -> Catalog:
-    """Reads it at most once a minute. Call it outside of a transaction."""
+def catalog_of(connection: Any, attempt: str) -> Catalog:
+    """Reads it once a minute, and again for an attempt that names another table. Call it outside of a transaction."""
     known = catalogs.get(connection.alias)
-    if known and time.monotonic() < known.read_at + LIFETIME_SECONDS:
+    is_own = known and (known.vendor != "postgresql" or known.identity == attempt.split("-")[1])
+    if known and is_own and time.monotonic() < known.read_at + LIFETIME_SECONDS:
         return known
     catalog = Catalog(connection.vendor)
     with connection.cursor() as cursor:

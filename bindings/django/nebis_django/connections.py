@@ -15,9 +15,11 @@ from django.db.backends.base.base import BaseDatabaseWrapper
 from .attempt import Attempt, current, is_driver_in_transaction, is_in_transaction, is_in_view, unwatched
 from .entry import warn_once
 from .statements import ENDING, WRITING, Kind, kinds_of, text_of
+from .table import sql_state
 
 WRITER = "nebis_writer"  # on a connection: the attempt that has written in its open transaction
 POSTGRES_IN_ERROR = 3
+MYSQL_SERVER_LOST = 2013
 MAX_CONTROL_CHARACTERS = 500
 # These methods of a cursor pass no execute wrapper.
 DIRECT_METHODS = ("callproc", "copy", "copy_from", "copy_expert", "executescript")
@@ -129,22 +131,40 @@ def execute_in_transaction(connection: Any, execute: Callable[[], Any]) -> Any:
 def watch_statement(execute: Callable[..., Any], sql: Any, params: Any, many: bool, context: dict[str, Any]) -> Any:
     connection = context["connection"]
     attempt = current.get() or vars(connection).get(WRITER)
-    is_needed = attempt and not (attempt.has_row and attempt.has_effect)
+    is_needed = attempt and (attempt.abandoned_writes or not (attempt.has_row and attempt.has_effect))
     if not is_needed and connection.vendor != "mysql":
         return execute(sql, params, many, context)
     text = text_of(sql, connection)
+    was_in_transaction = is_in_transaction(connection)
+
+    def send() -> Any:
+        try:
+            result = execute(sql, params, many, context)
+        except OperationalError as error:
+            if attempt and not was_in_transaction and WRITER in vars(connection) and is_from_client(connection, error):
+                attempt.abandoned_writes.append((text, params))
+            raise
+        if attempt and (text, params) in attempt.abandoned_writes:
+            attempt.abandoned_writes.remove((text, params))
+        return result
+
     try:
         if not attempt or not is_needed:
             return execute(sql, params, many, context)
         kinds = attempt.catalog.kinds_of(text, connection.vendor)
         attempt.may_have_other_settings |= not {Kind.SETTING, Kind.CALL, Kind.OTHER}.isdisjoint(kinds)
-        return run_statement(connection, kinds, lambda: execute(sql, params, many, context))
+        return run_statement(connection, kinds, send)
     except OperationalError:
         note_transient_failure(connection)
         raise
     finally:
         if connection.vendor == "mysql":
             note_mysql_transaction(connection, text)
+
+
+def is_from_client(connection: Any, error: OperationalError) -> bool:
+    """Whether the driver has stopped waiting, as after its time-out. The server may then have gone on."""
+    return error.args[:1] == (MYSQL_SERVER_LOST,) if connection.vendor == "mysql" else not sql_state(error)
 
 
 def note_transient_failure(connection: Any) -> None:

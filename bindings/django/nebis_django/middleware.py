@@ -8,7 +8,7 @@ from django.http import HttpRequest, HttpResponseBase
 
 from .catalog import catalog_of
 from .declarations import declaration_of
-from .entry import HAS_RECEIPT, Entry, ReceiptError, logger, name_of, serves_every_path, warn_once
+from .entry import HAS_RECEIPT, OMITTED, Entry, ReceiptError, logger, name_of, serves_every_path, warn_once
 from .guards import guarded_statements, require_one_transaction
 from .table import Table
 from .wire import ACKNOWLEDGEMENT, WRITES, Reply, kept_parts
@@ -32,7 +32,7 @@ class ReceiptMiddleware(Entry):
     def _run(self, request: HttpRequest, attempt: str) -> HttpResponseBase:
         """Django reports an exception from here, also one of an on_commit callback, and answers 500."""
         alias = self.options.database
-        table = Table(connections[alias], catalog_of(connections[alias]))
+        table = Table(connections[alias], catalog_of(connections[alias], attempt))
         with transaction.atomic(alias, durable=True):
             if not table.open(attempt):
                 return Reply(503, table.objection(attempt) or "duplicate", "This attempt cannot run.")
@@ -54,7 +54,7 @@ class ReceiptMiddleware(Entry):
             is_signed = False
             if not transaction.get_rollback(alias):
                 with table.own_role(guard.may_have_other_role):
-                    is_signed = table.sign(attempt, status, *kept_parts(response))
+                    is_signed = table.sign(attempt, status, *kept_parts(response, request.META[OMITTED]))
             if not is_signed:
                 raise ReceiptError("The application has broken the receipt's transaction, so its response was "
                                    "discarded. Use transaction.atomic() to undo a part of a request.")

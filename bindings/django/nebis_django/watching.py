@@ -14,7 +14,7 @@ from .attempt import RETRY_STATUSES, Attempt, before_effect, current, of_request
 from .catalog import catalog_of
 from .connections import install, settle_unseen_commit
 from .declarations import Declaration, declaration_of, declare
-from .entry import HAS_RECEIPT, Entry, ReceiptError, name_of, serves_every_path, warn_once
+from .entry import HAS_RECEIPT, OMITTED, Entry, ReceiptError, name_of, serves_every_path, warn_once
 from .wire import ACTIONS
 
 VIEW = "nebis.view"
@@ -67,7 +67,7 @@ class WatchingMiddleware(Entry):
             accepted = await sync_to_async(self._accept)(request)
             if not isinstance(accepted, str):
                 return accepted
-            attempt = await sync_to_async(self._begin)(accepted)
+            attempt = await sync_to_async(self._begin)(request, accepted)
             with running(attempt):
                 response = await self.get_response(request)
             return await sync_to_async(self._end)(request, attempt, response)
@@ -99,13 +99,14 @@ class WatchingMiddleware(Entry):
             attempt.is_watching = False
 
     def _run(self, request: HttpRequest, attempt_id: str) -> HttpResponseBase:
-        attempt = self._begin(attempt_id)
+        attempt = self._begin(request, attempt_id)
         with running(attempt):
             response = self.get_response(request)
         return self._end(request, attempt, response)
 
-    def _begin(self, attempt_id: str) -> Attempt:
-        return Attempt(attempt_id, self.options, catalog_of(connections[self.options.database]))
+    def _begin(self, request: HttpRequest, attempt_id: str) -> Attempt:
+        catalog = catalog_of(connections[self.options.database], attempt_id)
+        return Attempt(attempt_id, self.options, catalog, request.META[OMITTED])
 
     def _end(self, request: HttpRequest, attempt: Attempt, response: HttpResponseBase) -> HttpResponseBase:
         for connection in connections.all(initialized_only=True):

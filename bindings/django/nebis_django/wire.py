@@ -24,13 +24,16 @@ class Message:
     attempt: str
     path: str
     signature: str
+    omitted: frozenset[str]  # the headers that the receipt leaves out, in lower case
 
     @staticmethod
     def take_from(request: HttpRequest) -> "Message":
         """Removes the protocol's headers, so that no error report shows them."""
-        values = [request.META.pop(f"HTTP_NEBIS_RECEIPT_{name}", "") for name in ("ID", "PATH", "SIGNATURE")]
+        attempt, path, signature, omitted = (request.META.pop(f"HTTP_NEBIS_RECEIPT_{name}", "")
+                                             for name in ("ID", "PATH", "SIGNATURE", "OMIT"))
         vars(request).pop("headers", None)
-        return Message(ACTIONS[request.path_info], request.method or "", *values)
+        return Message(ACTIONS[request.path_info], request.method or "", attempt, path, signature,
+                       frozenset(omitted.lower().replace(",", " ").split()))
 
     def is_signed(self, secrets: list[bytes]) -> bool:
         text = "\n".join((self.action, self.method, self.attempt, self.path)).encode("latin-1")
@@ -61,9 +64,10 @@ def restore_path(request: HttpRequest, path: str) -> None:
     request.path = request.path.removesuffix(sent) + request.path_info
 
 
-def kept_parts(response: HttpResponseBase) -> tuple[list[tuple[str, str]], bytes | None]:
+def kept_parts(response: HttpResponseBase, omitted: frozenset[str]) -> tuple[list[tuple[str, str]], bytes | None]:
     """Returns the headers and the body for the receipt."""
     headers = [*response.items(), *(("Set-Cookie", cookie.OutputString()) for cookie in response.cookies.values())]
+    headers = [(name, value) for name, value in headers if name.lower() not in omitted]
     body = getattr(response, "content", None)
     if body is None or len(body) > MAX_BODY_BYTES or sum(len(a) + len(b) for a, b in headers) > MAX_HEADER_BYTES:
         return [], None

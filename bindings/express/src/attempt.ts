@@ -3,11 +3,11 @@ import { randomBytes } from "node:crypto";
 import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
 import type { QueryResult } from "pg";
 import { type Catalog, switchRole } from "./catalog";
-import type { Connection, Writer } from "./connection";
+import type { Connection, Query, Writer } from "./connection";
 import type { Database } from "./database";
 import { hasSqlState, ReceiptError } from "./error";
 import { type Content, headerOf, withHeader } from "./response";
-import { objection, WatchedRow } from "./table";
+import { objection, type Run, WatchedRow } from "./table";
 import { ACKNOWLEDGEMENT, NO_WRITES } from "./wire";
 
 const OUTCOME = "Idempotency-Outcome";
@@ -16,6 +16,12 @@ export const RETRY_STATUSES = [401, 407, 408, 425, 429];
 const WRONG_PLACE = ["42501", "25006", "42P01"];
 const MAX_TURN_MILLIS = 1000;
 const MAX_LATE_COMMIT_MILLIS = 250;
+const UNDONE: Content = {
+  status: 503,
+  reason: "",
+  headers: [["Content-Type", "text/plain"]],
+  body: Buffer.from("A write of this request timed out, and was rolled back."),
+};
 const ignore = () => undefined;
 
 export async function within(millis: number, work: Promise<unknown>): Promise<void> {
@@ -25,7 +31,7 @@ export async function within(millis: number, work: Promise<unknown>): Promise<vo
 }
 
 /** GraphQL reports its errors with the status 200. */
-export function reportsFailure({ status, body }: Content): boolean {
+function reportsFailure({ status, body }: Content): boolean {
   try {
     const { errors } = JSON.parse(body.toString()) as { errors?: unknown };
     return status >= 400 || (Array.isArray(errors) && errors.length > 0);
@@ -40,7 +46,7 @@ export class Attempt implements Writer {
   mayHaveRow = false;
   /** One of its statements might have written, or has failed transiently. */
   hasTried = false;
-  hasAbandonedWrite = false;
+  readonly abandonedWrites: Query[] = [];
   private hasFailedTransiently = false;
   /** The commit of its row, after it has done something whose writes may go unnoticed. */
   private blindMark?: Promise<void>;
@@ -55,11 +61,11 @@ export class Attempt implements Writer {
   private readonly row: WatchedRow;
 
   constructor(
-    private readonly id: string,
+    private readonly run: Run,
     private readonly database: Database,
     private readonly catalog: Catalog,
   ) {
-    this.row = new WatchedRow(id, randomBytes(8).toString("hex"), catalog);
+    this.row = new WatchedRow(run, randomBytes(8).toString("hex"), catalog);
   }
 
   get needsRow(): boolean {
@@ -72,10 +78,6 @@ export class Attempt implements Writer {
 
   noteTransientFailure(): void {
     this.hasTried = this.hasFailedTransiently = true;
-  }
-
-  noteAbandonedWrite(): void {
-    this.hasAbandonedWrite = true;
   }
 
   /** From now on it counts as external. */
@@ -135,8 +137,9 @@ export class Attempt implements Writer {
   }
 
   /** Stores the response if that is possible, and returns what is sent. */
-  async finish(response: Content, onError: (error: unknown) => void): Promise<Content> {
+  async finish(given: Content, onError: (error: unknown) => void): Promise<Content> {
     await this.blindMark?.catch(onError);
+    const response = this.abandonedWrites.length > 0 && !reportsFailure(given) ? UNDONE : given;
     // Without its row, the table would deny writes that nobody has seen.
     const isUnmarked = this.blindMark && !this.hasRow && response.status >= 500 && !headerOf(response, OUTCOME);
     const content = isUnmarked ? withHeader(response, OUTCOME, "unknown") : response;
@@ -221,7 +224,7 @@ export class Attempt implements Writer {
   }
 
   private async noteRefusal(): Promise<void> {
-    this.refusal = (await this.database.outside(() => objection(this.database.pool, this.id))) ?? "duplicate";
+    this.refusal = (await this.database.outside(() => objection(this.database.pool, this.run.attempt))) ?? "duplicate";
   }
 
   private query(statement: Parameters<Database["query"]>[0]): Promise<QueryResult> {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { EventEmitter } from "node:events";
+import { isDeepStrictEqual } from "node:util";
 import type { Client, QueryResult } from "pg";
 import { ReceiptError } from "./error";
 import { endsTransaction, type Kind, kindsOf, mayWrite } from "./statements";
@@ -8,6 +9,8 @@ import { endsTransaction, type Kind, kindsOf, mayWrite } from "./statements";
 const TRANSIENT = /^(08|40|53|55P03|57)/;
 const ignore = () => undefined;
 const isFromServer = (error: unknown) => error instanceof Error && "severity" in error;
+
+export type Query = Pick<Statement, "text" | "values">;
 
 /** An attempt whose writes must not become durable without its row. */
 export interface Writer {
@@ -22,8 +25,8 @@ export interface Writer {
   track?(): () => void;
   /** One of its statements has failed for a reason that says nothing about the request. */
   noteTransientFailure?(): void;
-  /** The client has given up on a single write, which was rolled back and might otherwise have committed. */
-  noteAbandonedWrite?(): void;
+  /** The single writes that were rolled back when the client gave up on them, and might otherwise have committed. */
+  readonly abandonedWrites?: Query[];
 }
 
 /** Notes a failure that the server has not reported, such as the client's time-out. */
@@ -31,8 +34,15 @@ export function noteClientFailure(writer: Writer | undefined, error: unknown): v
   if (error && !isFromServer(error) && !(error instanceof ReceiptError)) writer?.noteTransientFailure?.();
 }
 
+/** Notes that a statement has succeeded, which makes up for an abandoned write that was the same. */
+export function noteSuccess({ abandonedWrites = [] }: Partial<Writer> = {}, query: Query): void {
+  const index = abandonedWrites.findIndex((abandoned) => isDeepStrictEqual(abandoned, query));
+  if (index >= 0) abandonedWrites.splice(index, 1);
+}
+
 export interface Statement {
   text: string;
+  values?: unknown;
   writer?: Writer;
   /** A cursor or a stream is read after `send` has resolved, so no commit may follow it at once. */
   isStream: boolean;
@@ -119,7 +129,7 @@ export class Connection {
     if (this.status === "I" && !(kinds[0] === "begin" && !ends)) {
       if (!writer) return send();
       if (!statement.isStream && kinds.every((kind) => kind === "read" || kind === "write")) {
-        return this.inOwnTransaction(writer, send);
+        return this.inOwnTransaction(writer, statement);
       }
       await writer.commitRow();
       return send();
@@ -136,13 +146,13 @@ export class Connection {
     }
   }
 
-  private async inOwnTransaction(writer: Writer, send: Statement["send"]): Promise<unknown> {
+  private async inOwnTransaction(writer: Writer, { send, text, values }: Statement): Promise<unknown> {
     await this.sql("BEGIN", { mustSucceed: true });
     this.addWriter(writer);
     try {
       const result = await this.orRollBack(
         send().catch((error: unknown) => {
-          if (!isFromServer(error)) writer.noteAbandonedWrite?.();
+          if (!isFromServer(error)) writer.abandonedWrites?.push({ text, values });
           throw error;
         }),
       );

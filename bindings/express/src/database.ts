@@ -2,9 +2,9 @@
 import { AsyncLocalStorage, AsyncResource } from "node:async_hooks";
 import type { Client, Pool, QueryConfig, QueryResult } from "pg";
 import { type Catalog, cachedCatalog } from "./catalog";
-import { type Observer, observeQueries } from "./driver";
+import { notePoolFailure, type Observer, observeQueries } from "./driver";
 import { causesOf, ReceiptError } from "./error";
-import { type Factory, factoryOf, noteConnection } from "./factories";
+import { type Factory, factoryOf, noteConnection, watchPoolOf } from "./factories";
 import { isOwnWork, OwnPool } from "./own-pool";
 
 const METHODS = ["raw", "execute", "query"];
@@ -57,7 +57,7 @@ function explainRefusedLogin(error: unknown): never {
 /** The application's database, with a few connections that its requests cannot use up. */
 export class Database {
   readonly pool: OwnPool;
-  readonly catalog: () => Promise<Catalog>;
+  readonly catalog: (attempt: string) => Promise<Catalog>;
   private readonly place: string;
   private readonly noRequest = new AsyncResource("nebis-express");
 
@@ -82,6 +82,7 @@ export class Database {
     }
     const database = new Database(client, factoryOf(db, client, pool));
     await database.query("SELECT 1").catch(explainRefusedLogin);
+    if (!pool) watchPoolOf(db, notePoolFailure);
     return database;
   }
 

@@ -2,7 +2,7 @@
 // Lets the middleware see the queries of every pg client in the process, whichever library has created it.
 import { AsyncResource } from "node:async_hooks";
 import pg, { type Client, type Pool, type QueryResult } from "pg";
-import { Connection, noteClientFailure, type Writer } from "./connection";
+import { Connection, noteClientFailure, noteSuccess, type Writer } from "./connection";
 
 type Method = (this: unknown, ...args: unknown[]) => unknown;
 type Callback = (...args: unknown[]) => void;
@@ -12,6 +12,7 @@ interface Driver {
 }
 interface QueryObject {
   text?: string;
+  values?: unknown;
   name?: string;
   cursor?: { text?: string };
   callback?: Callback;
@@ -26,6 +27,8 @@ export interface Observer {
   barrier?(): Promise<unknown> | undefined;
   onConnect?(client: Client): void;
   onPoolUse?(pool: Pool): void;
+  /** Is called in the context of a caller that gets no connection from a pool. */
+  onPoolFailure?(): void;
 }
 
 const ENTRY_FILE = /[\\/]pg[\\/]lib[\\/]index\.js$/;
@@ -80,15 +83,18 @@ function watchQuery(client: Client, real: Method, args: unknown[]): unknown {
   const given = rest.find((value) => typeof value === "function") ?? query.callback;
   const callback = inCallersContext(given) as Callback | undefined;
   const values = rest.find((value) => Array.isArray(value))?.slice();
-  const send = async () =>
-    await (isStream
+  const sent = { text: textOf(client, query), values: values ?? query.values };
+  const send = async () => {
+    const reply = await (isStream
       ? void real.call(client, first, callback)
       : real.call(client, query.callback ? { ...query, callback: undefined } : first, values));
-  const writer = current?.needsRow ? current : undefined;
+    noteSuccess(current, sent);
+    return reply;
+  };
+  // After an abandoned write, the statement that repeats it must be seen.
+  const writer = current?.needsRow || current?.abandonedWrites?.length ? current : undefined;
   const isWatched = writer !== undefined || barrier !== undefined || connection.isBusy;
-  const result = isWatched
-    ? connection.run({ text: textOf(client, query), writer, isStream, barrier, send })
-    : undefined;
+  const result = isWatched ? connection.run({ ...sent, writer, isStream, barrier, send }) : undefined;
   if (!result) return sendRead(client, real, args, writer);
   if (isStream) {
     if (callback) query.callback ??= callback;
@@ -116,8 +122,20 @@ function hook({ Client: { prototype: client }, Pool: { prototype: pool } }: Driv
   };
   pool.connect = function (...args) {
     for (const observer of observers) observer.onPoolUse?.(this as Pool);
-    return takeClient.apply(this, args.map(inCallersContext));
+    const [callback] = args;
+    if (typeof callback !== "function") return (takeClient.call(this) as Promise<unknown>).catch(notePoolFailure);
+    const noting: Callback = (error, ...rest) => {
+      if (error) for (const observer of observers) observer.onPoolFailure?.();
+      (callback as Callback)(error, ...rest);
+    };
+    return takeClient.call(this, inCallersContext(noting));
   };
+}
+
+/** For a promise of a connection. */
+export function notePoolFailure(error: unknown): never {
+  for (const observer of observers) observer.onPoolFailure?.();
+  throw error;
 }
 
 /** Also covers the other copies of pg that are loaded, so it is worth calling again. */

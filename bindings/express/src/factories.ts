@@ -4,15 +4,18 @@ import pg, { type Client, type ClientConfig, type Pool } from "pg";
 
 export type Factory = () => Promise<Client>;
 
+type Acquire = (...args: unknown[]) => Promise<unknown>;
 interface Knex {
-  client?: { pool?: { creator?: Factory } };
+  client?: { pool?: { creator?: Factory }; acquireConnection?: Acquire };
 }
 interface SequelizePool {
   _factory?: { create: Factory };
   write?: SequelizePool;
+  acquire?: Acquire;
 }
 interface Layer extends Knex {
   getKnex?: () => Knex;
+  pool?: SequelizePool; // since Sequelize 7, whose `connectionManager` throws
   connectionManager?: { pool?: SequelizePool };
 }
 interface PoolHooks {
@@ -64,11 +67,27 @@ function likeClient(first: Client): Factory {
   };
 }
 
+const clientOfKnex = (layer: Layer) => (layer.getKnex?.() ?? layer).client;
+const poolOfSequelize = (layer: Layer) => layer.pool ?? layer.connectionManager?.pool;
+
+/** Knex and Sequelize have pools of their own, whose failures pg does not see. */
+export function watchPoolOf(db: object, onFailure: (error: unknown) => never): void {
+  const watch = <Name extends string>(owner: Partial<Record<Name, Acquire>> | undefined, name: Name) => {
+    const acquire = owner?.[name];
+    if (!acquire) return;
+    owner[name] = function (this: unknown, ...args) {
+      return acquire.apply(this, args).catch(onFailure);
+    };
+  };
+  watch(clientOfKnex(db), "acquireConnection");
+  watch(poolOfSequelize(db), "acquire");
+}
+
 /** `client` has sent a statement of `db`, and `pool` has lent it. */
 export function factoryOf(db: object, client: Client, pool?: Pool): Factory {
   if (pool) return ofPool(pool);
-  const layer = db as Layer;
-  const ofKnex = (layer.getKnex?.() ?? layer).client?.pool?.creator;
-  const sequelizePool = layer.connectionManager?.pool;
-  return ofKnex ?? (sequelizePool?.write ?? sequelizePool)?._factory?.create ?? likeClient(client);
+  const sequelizePool = poolOfSequelize(db);
+  return (
+    clientOfKnex(db)?.pool?.creator ?? (sequelizePool?.write ?? sequelizePool)?._factory?.create ?? likeClient(client)
+  );
 }

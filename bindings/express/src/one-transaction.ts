@@ -50,10 +50,10 @@ export function receipts(app: Application, pool: Pool, options: Options = {}): R
       return Promise.resolve(pool);
     },
     outside: (callback) => scopes.run(undefined, callback),
-    async run({ attempt }, req, res, handle) {
-      const scope = await requests.begin(req, res, attempt);
+    async run(message, req, res, handle) {
+      const scope = await requests.begin(req, res, message);
       if (scope) scopes.run(scope, handle);
-      else reply(res, 503, (await objection(pool, attempt)) ?? "duplicate", "This attempt cannot run.");
+      else reply(res, 503, (await objection(pool, message.attempt)) ?? "duplicate", "This attempt cannot run.");
     },
   });
 

@@ -14,6 +14,7 @@ import { OtherPools } from "./other-pools";
 import { Places } from "./places";
 import { joinPool, type Scope, type Scopes } from "./pool";
 import { type Content, HeldResponse, withHeader } from "./response";
+import type { Run } from "./table";
 import { Transaction } from "./transaction";
 import { ACKNOWLEDGEMENT } from "./wire";
 
@@ -37,7 +38,7 @@ export class Requests implements Observer {
   private readonly places: Places;
   private readonly running = new WeakMap<IncomingMessage, Scope>();
   readonly reports: Reports;
-  private readonly catalog: () => Promise<Catalog>;
+  private readonly catalog: (attempt: string) => Promise<Catalog>;
   private readonly blindMarks = new WeakMap<Transaction, Promise<void>>();
 
   constructor(
@@ -72,9 +73,9 @@ export class Requests implements Observer {
   };
 
   /** Returns no scope if the attempt may not run. */
-  begin(req: IncomingMessage, res: ServerResponse, attempt?: string): Promise<Scope | undefined> {
+  begin(req: IncomingMessage, res: ServerResponse, run?: Run): Promise<Scope | undefined> {
     return this.scopes.run(undefined, async () => {
-      const receipt = attempt ? { attempt, catalog: await this.catalog() } : undefined;
+      const receipt = run && { ...run, catalog: await this.catalog(run.attempt) };
       const transaction = new Transaction(await this.places.connect(), receipt);
       if (!(await transaction.open())) return undefined;
       const scope = { transaction, isHandler: () => Reflect.has(req, "route") && !this.hasWrappedHandler(req) };

@@ -6,6 +6,7 @@ import type { QueryConfig, QueryResult, QueryResultRow } from "pg";
 import type { Catalog } from "./catalog";
 import { hasSqlState, ReceiptError } from "./error";
 import type { Content } from "./response";
+import type { Message } from "./wire";
 
 const OPEN = 0;
 const TOMBSTONE = -1;
@@ -30,7 +31,7 @@ export const CREATE_TABLE = `CREATE TABLE IF NOT EXISTS nebis_receipt (id varcha
 
 const now = () => Math.floor(Date.now() / 1000);
 const timeOf = (attempt: string) => Number(attempt.slice(0, 10));
-const identityOf = (attempt: string) => attempt.slice(11, 27);
+export const identityOf = (attempt: string) => attempt.slice(11, 27);
 /** The id of the row that stands for writes outside the attempt's transaction. It sorts beside the attempt's own. */
 const otherWritesOf = (attempt: string) => `${attempt.slice(0, 27)}+${attempt.slice(28)}`;
 
@@ -39,8 +40,13 @@ function isAccepted(attempt: string, table: string): string {
     AND horizon <= ${timeOf(attempt)})`;
 }
 
-function storedParts({ status, headers, body }: Content): unknown[] {
-  const pairs = headers.flatMap(([name, values]) => [values].flat().map((value) => [name, String(value)]));
+/** What the gateway has said about an attempt. */
+export type Run = Pick<Message, "attempt" | "omitted">;
+
+function storedParts({ status, headers, body }: Content, omitted: string[]): unknown[] {
+  const pairs = headers
+    .filter(([name]) => !omitted.includes(name.toLowerCase()))
+    .flatMap(([name, values]) => [values].flat().map((value) => [name, String(value)]));
   const fits = body.length <= MAX_BODY_BYTES && pairs.flat().join("").length <= MAX_HEADER_BYTES;
   return [status, JSON.stringify(fits ? pairs : []), fits ? body : null];
 }
@@ -50,10 +56,10 @@ export function openStatement(attempt: string, table: string): string {
     ON CONFLICT DO NOTHING`;
 }
 
-export function signStatement(attempt: string, table: string, content: Content): QueryConfig & { text: string } {
+export function signStatement(run: Run, table: string, content: Content): QueryConfig & { text: string } {
   return {
     text: `UPDATE ${table} SET status = $2, headers = $3, body = $4 WHERE id = $1 AND status = ${OPEN}`,
-    values: [attempt, ...storedParts(content)],
+    values: [run.attempt, ...storedParts(content, run.omitted)],
   };
 }
 
@@ -63,11 +69,11 @@ export class WatchedRow {
   readonly withdraw: string;
 
   constructor(
-    private readonly attempt: string,
+    private readonly run: Run,
     private readonly owner: string,
     private readonly catalog: Catalog,
   ) {
-    const isOwn = `id = '${attempt}' AND status = ${OPEN} AND headers = '${owner}'`;
+    const isOwn = `id = '${run.attempt}' AND status = ${OPEN} AND headers = '${owner}'`;
     this.findOwn = `SELECT FROM ${catalog.table} WHERE ${isOwn}`;
     this.withdraw = `UPDATE ${catalog.table} SET status = ${TOMBSTONE} WHERE ${isOwn}`;
   }
@@ -77,7 +83,8 @@ export class WatchedRow {
    * there, because no tombstone is deleted within an hour of the time at which its id was still accepted.
    */
   open(isInApplicationsTransaction = false): string {
-    const { attempt, owner } = this;
+    const { owner } = this;
+    const { attempt } = this.run;
     const { table, identity, horizon, readAt } = this.catalog;
     const wasAccepted = identity === identityOf(attempt) && horizon <= timeOf(attempt);
     const isRecent = performance.now() - readAt < (HORIZON_STEP_SECONDS * 1000) / 2;
@@ -90,7 +97,7 @@ export class WatchedRow {
   }
 
   sign(content: Content): QueryConfig {
-    const { text, values } = signStatement(this.attempt, this.catalog.table, content);
+    const { text, values } = signStatement(this.run, this.catalog.table, content);
     return { text: `${text} AND headers = '${this.owner}'`, values };
   }
 
@@ -98,8 +105,8 @@ export class WatchedRow {
     const { table } = this.catalog;
     return {
       text: `INSERT INTO ${table} (id, status, headers, body) SELECT $1, $2, $3, $4
-        WHERE ${isAccepted(this.attempt, table)} ON CONFLICT DO NOTHING`,
-      values: [this.attempt, ...storedParts(content)],
+        WHERE ${isAccepted(this.run.attempt, table)} ON CONFLICT DO NOTHING`,
+      values: [this.run.attempt, ...storedParts(content, this.run.omitted)],
     };
   }
 }

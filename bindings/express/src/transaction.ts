@@ -5,14 +5,13 @@ import { type Catalog, switchRole } from "./catalog";
 import { hasSqlState, ReceiptError } from "./error";
 import { type Content, withHeader } from "./response";
 import { kindsOf, mayWrite } from "./statements";
-import { openStatement, signStatement } from "./table";
+import { openStatement, type Run, signStatement } from "./table";
 import { NO_WRITES } from "./wire";
 
 export const IN_FAILED_TRANSACTION = "25P02";
 const ignore = () => undefined;
 
-export interface Receipt {
-  attempt: string;
+export interface Receipt extends Run {
   catalog: Catalog;
 }
 
@@ -141,11 +140,11 @@ export class Transaction {
     };
   }
 
-  private async sign({ attempt, catalog }: Receipt, content: Content): Promise<void> {
+  private async sign({ catalog, ...run }: Receipt, content: Content): Promise<void> {
     const update = async () => {
       const [enter, leave] = switchRole(catalog);
       if (this.mayHaveOtherRole) await this.query(enter);
-      const updated = await this.query(signStatement(attempt, catalog.table, this.describeWrites(content)));
+      const updated = await this.query(signStatement(run, catalog.table, this.describeWrites(content)));
       if (this.mayHaveOtherRole) await this.query(leave);
       return updated;
     };

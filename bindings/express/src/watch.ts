@@ -3,7 +3,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Application } from "express";
-import { Attempt, reportsFailure, RETRY_STATUSES, within } from "./attempt";
+import { Attempt, RETRY_STATUSES, within } from "./attempt";
 import { type MarkFinder, watchBlindSpots } from "./blind-spots";
 import { Database, senderOf } from "./database";
 import { type Observer, observeQueries } from "./driver";
@@ -51,7 +51,11 @@ function barrier(): Promise<void> | undefined {
   return blindMarks.size > 0 && !isOwnWork() ? within(MAX_BARRIER_MILLIS, Promise.allSettled(blindMarks)) : undefined;
 }
 
-const observer: Observer = { writerOf: () => watchedRequest()?.attempt, barrier };
+const observer: Observer = {
+  writerOf: () => watchedRequest()?.attempt,
+  barrier,
+  onPoolFailure: () => watchedRequest()?.attempt.noteTransientFailure(),
+};
 
 const findMark: MarkFinder = () => {
   const request = watchedRequest();
@@ -83,13 +87,6 @@ function warnAfter({ attempt, route, reports, declaration, marksAtDeclaration }:
       `refusal of ${route}`,
       `${route} has answered ${sent.status} after effects("external"), so its retries get that response too. If a ` +
         "login check or a limit runs after the declaration, add { marksStart: true }, and await beginEffect().",
-    );
-  }
-  if (attempt.hasAbandonedWrite && !reportsFailure(sent)) {
-    reports.once(
-      `abandoned write of ${route}`,
-      `${route} has answered ${sent.status} after a write timed out. That write was rolled back, and retries get the ` +
-        "same response. Answer 503 after such a failure, so that the retry runs.",
     );
   }
   if (sent.status >= 400 || attempt.mayHaveRow || attempt.hasTried) return;
@@ -205,7 +202,8 @@ export function watchReceipts(
       return;
     }
     const own = await (found ?? database());
-    const request: WatchedRequest = { attempt: new Attempt(message.attempt, own, await own.catalog()), route, reports };
+    const attempt = new Attempt(message, own, await own.catalog(message.attempt));
+    const request: WatchedRequest = { attempt, route, reports };
     requests.set(req, request);
     const held = new HeldResponse(res, { mayStream: true });
     const stopWatching = watchBlindSpots(findMark);

@@ -14,6 +14,8 @@ export interface Message {
   path: string;
   query: string;
   signature: string;
+  /** The headers that the receipt leaves out, in lower case. */
+  omitted: string[];
 }
 
 function takeHeader(req: IncomingMessage, name: string): string {
@@ -35,6 +37,7 @@ export function takeMessage(req: IncomingMessage): Message | undefined {
     attempt: takeHeader(req, "nebis-receipt-id"),
     path: takeHeader(req, "nebis-receipt-path"),
     signature: takeHeader(req, "nebis-receipt-signature"),
+    omitted: takeHeader(req, "nebis-receipt-omit").toLowerCase().split(/[ ,]+/),
   };
 }
 

@@ -24,6 +24,7 @@ const (
 	idHeader        = "Nebis-Receipt-Id"
 	pathHeader      = "Nebis-Receipt-Path"
 	signatureHeader = "Nebis-Receipt-Signature"
+	omitHeader      = "Nebis-Receipt-Omit"
 	writesHeader    = "Nebis-Receipt-Writes"
 	maxBody         = 1 << 20
 	maxHeaders      = 32 << 10
@@ -123,13 +124,17 @@ func (m *middleware) run(w http.ResponseWriter, r *http.Request, id attemptID, p
 	}
 	defer tx.Rollback()
 
-	held := &heldResponse{out: w, tx: tx, id: id, header: http.Header{}}
+	held := &heldResponse{out: w, tx: tx, id: id, header: http.Header{}, omitted: map[string]bool{}}
+	for _, name := range strings.Split(r.Header.Get(omitHeader), ",") {
+		held.omitted[strings.ToLower(strings.TrimSpace(name))] = true
+	}
 	r = r.Clone(context.WithValue(r.Context(), txKey{}, held))
 	r.URL.Path, r.URL.RawPath = target.Path, target.RawPath
 	r.RequestURI = r.URL.RequestURI()
 	r.Header.Del(idHeader)
 	r.Header.Del(pathHeader)
 	r.Header.Del(signatureHeader)
+	r.Header.Del(omitHeader)
 
 	defer func() {
 		if p := recover(); p != nil {
@@ -154,7 +159,8 @@ type heldResponse struct {
 	tx       *sql.Tx
 	id       attemptID
 	header   http.Header
-	final    http.Header // header, as it was when the status was set
+	final    http.Header     // header, as it was when the status was set
+	omitted  map[string]bool // the headers that the receipt leaves out
 	status   int
 	body     []byte
 	released bool
@@ -228,6 +234,9 @@ func (h *heldResponse) end(complete bool) (ack string, err error) {
 	}
 	pairs, size := [][2]string{}, 0
 	for name, values := range h.final {
+		if h.omitted[strings.ToLower(name)] {
+			continue
+		}
 		for _, value := range values {
 			pairs = append(pairs, [2]string{name, latin1(value)})
 			size += len(name) + len(value)
