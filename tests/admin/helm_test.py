@@ -65,6 +65,22 @@ class Chart(AdminTest):
             self.assertIn(remedy, error)
             self.assertNotIn("hidden", error)
 
+    def test_a_literal_secret_is_refused_in_any_spelling(self):
+        route = "settings.gateway.routes.paid"
+        for value in (f"{route}.webhook.secret=hidden", f"{route}.receipts.secret={{hidden,other}}",
+                      "settings.gateway.credentialSecret=hidden", r"settings.seal\.keys\.k1\.secret=hidden",
+                      "settings.datasources.other.api_key=hidden", "settings.locks.redis.password=123456",
+                      "settings.locks.redis.url=redis://:hidden@redis"):
+            result = self.helm("template shop", value)
+            self.assertIn("would be in a ConfigMap", result.stderr, value)
+            self.assertNotIn("hidden", result.stdout + result.stderr)
+        settings = self.objects(f"{route}.webhook.secret-file=/run/secrets/nebis/webhook",
+                                "settings.locks.redis.url=redis://redis:6379")["ConfigMap"]["data"]["nebis.yaml"]
+        self.assertIn("/run/secrets/nebis/webhook", settings)
+        pod = self.objects(r"settings.gateway.credential-secret=$\{DIGESTS}", "env[0].name=DIGESTS",
+                           "env[0].valueFrom.secretKeyRef.key=digests")["Deployment"]["spec"]["template"]["spec"]
+        self.assertEqual([one["env"][0]["name"] for one in pod["initContainers"] if "env" in one], ["DIGESTS"] * 2)
+
     def test_the_rendered_pod_protects_its_service(self):
         objects = self.objects(f"store.url=postgres://nebis@{os.environ['NEBIS_TEST_POSTGRES']}/nebis",
                                f"app.port={self.service.url.rpartition(':')[2]}", "settings.max-response-bytes=2000000",

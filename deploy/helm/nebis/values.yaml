@@ -30,11 +30,12 @@ trustedProxies: []
 # How long a stopping pod waits for running requests.
 drainSeconds: 30
 
-# Further settings, as below `nebis.idempotent`. They override the chart's.
+# Further settings, as below `nebis.idempotent`. They override the chart's. A literal secret is refused.
 # `service` is the release's name. Set it if releases of one name share a database, or before you rename a release.
 settings: {}
 
-# Of the gateway's container.
+# Of the gateway's container. A variable from a secretKeyRef can fill a placeholder ${NAME} in `settings`.
+env: []
 resources:
   requests: {cpu: 100m, memory: 256Mi}
   limits: {memory: 256Mi}

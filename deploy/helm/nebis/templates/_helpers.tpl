@@ -26,10 +26,27 @@ nebis:
         password-file: /run/secrets/nebis/db-password
 {{- end }}
 
+{{/* Takes a value and its path. A setting has several spellings, and a placeholder is no secret. */}}
+{{- define "nebis.refuseSecrets" -}}
+{{- $value := index . 0 }}{{ $path := index . 1 }}
+{{- if kindIs "map" $value }}
+{{- range $key, $member := $value }}{{ include "nebis.refuseSecrets" (list $member (print $path "." $key)) }}{{ end }}
+{{- else if kindIs "slice" $value }}
+{{- range $value }}{{ include "nebis.refuseSecrets" (list . $path) }}{{ end }}
+{{- else if $value }}
+{{- $text := regexReplaceAll `\$\{\w+\}` (toString $value) "" }}
+{{- $isSecret := and $text (regexMatch `(?i)(password|secret|api[-_]?key|authorization)$` $path) }}
+{{- if or $isSecret (regexMatch `//[^/@]*:[^@]+@|[?&;]password=[^&;]` $text) }}
+{{- fail (print $path " has a secret, which would be in a ConfigMap; write ${NAME} there, and take that variable from a Secret with `env`") }}
+{{- end }}
+{{- end }}
+{{- end }}
+
 {{- define "nebis.file" -}}
 {{- if regexMatch "//[^/@]*:[^@]*@|[?&]password=" .Values.store.url }}
 {{- fail "store.url has a password, which would be in a ConfigMap; put it into the Secret's key db-password" }}
 {{- end -}}
+{{- include "nebis.refuseSecrets" (list .Values.settings "settings") -}}
 {{- $own := dict "nebis" (dict "idempotent" .Values.settings) }}
 {{- mergeOverwrite (include "nebis.settings" . | fromYaml) $own | toYaml }}
 {{- end }}
@@ -41,6 +58,9 @@ nebis:
 {{- define "nebis.container" -}}
 image: {{ required "set image to the gateway's image in your registry" .Values.image | quote }}
 resources: {{ toJson .Values.resources }}
+{{- with .Values.env }}
+env: {{ toJson . }}
+{{- end }}
 securityContext:
   allowPrivilegeEscalation: false
   capabilities: {drop: [ALL]}
