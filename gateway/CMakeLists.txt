@@ -11,7 +11,7 @@ nebis_library(nebis_gateway STATIC
     process/file_watch.cpp process/standby.cpp
     admin/fleet_metrics.cpp admin/server.cpp proxy/dtm.cpp
     outcomes/receipt_wire.cpp outcomes/receipts.cpp outcomes/route_resolver.cpp proxy/receipt_attempt.cpp
-    setup/private_paths.cpp setup/section.cpp upstream/inquiry.cpp
+    setup/default_route.cpp setup/private_paths.cpp setup/section.cpp upstream/inquiry.cpp
 )
 target_include_directories(nebis_gateway PUBLIC include . "${Nebis_SOURCE_DIR}/adapters/http" PRIVATE ${NEBIS_PRIVATE_INCLUDES})
 target_link_libraries(nebis_gateway PUBLIC Nebis::http nebis_dashboard PRIVATE OpenSSL::SSL OpenSSL::Crypto event_core)

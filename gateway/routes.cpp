@@ -24,7 +24,6 @@ std::vector<Policy> Routes::policies() const {
 }
 
 const std::vector<std::string>& Routes::warnings() const noexcept { return setup_->warnings; }
-const std::string& Routes::notice() const noexcept { return setup_->notice; }
 
 Result<std::string> Routes::translate(Request& request, bool& verified) const {
     const std::string target = request.path + (request.query.empty() ? "" : "?") + request.query;

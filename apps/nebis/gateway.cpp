@@ -161,7 +161,6 @@ ExitCode test_gateway(const Configuration& configuration, const Drivers& drivers
     if (!routes) return report(routes.error());
     for (const std::string& warning : configuration.warnings()) warn(warning);
     for (const std::string& warning : routes->warnings()) warn(warning);
-    if (!routes->notice().empty()) std::fprintf(stderr, "nebis: note: %s\n", routes->notice().c_str());
     ExitCode code = ExitCode::done;
     for (const ConnectionProblem& problem : check_connections(configuration, drivers, routes->policies())) {
         if (problem.fatal)
@@ -229,7 +228,7 @@ void add_gateway(CLI::App& app, ExitCode& code) {
     command->add_flag("--demo", flags->demo, "Use a built-in toy shop as the service")->excludes(upstream);
     command->add_flag("-t,--test", flags->test, "Check the configuration and its files, then exit");
     command->footer(
-        "A reverse proxy. Without routes, it protects POST and PATCH requests that have\n"
+        "A reverse proxy. It protects POST, PATCH, PUT and DELETE requests that have\n"
         "an Idempotency-Key header, and replays a response only to the same credential.\n"
         "SIGHUP reloads the configuration. SIGTERM stops after the running requests.\n\n"
         "Examples:\n"

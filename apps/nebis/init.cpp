@@ -85,7 +85,7 @@ std::string first_yaml(const InitFlags& flags) {
            "      # admin: 127.0.0.1:9090  # The dashboard, /healthz and /metrics.\n" +
            first_caller(flags) +
            "      routes:  # Add further routes here.\n"
-           "        default:  # Protects every other POST and PATCH that has an Idempotency-Key header.\n"
+           "        default:  # Protects every other write that has an Idempotency-Key header.\n"
            "          caller: users\n"
            "          key-required: false\n" +
            receipts_route(flags);

@@ -17,7 +17,7 @@ nebis:
       # The dashboard, /healthz and /metrics. Without a login, every local user can settle records here.
       # admin: 127.0.0.1:9090
 
-      # Without routes, every POST and PATCH with an Idempotency-Key header is protected.
+      # Every write with an Idempotency-Key header is protected. A route can also require the key.
       # routes:
       #   createOrder:
       #     paths: [/orders]

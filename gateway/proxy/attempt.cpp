@@ -126,8 +126,9 @@ void EngineCall::prepare_relay(const Execution& execution) {
     headers.reserve(192);
     const bool enforced = execution.fencing_token() != 0 || (!route_.observes && !execution.key().empty());
     if (enforced) append_accept_encoding(headers, route_, client_.request);
-    const std::string_view as_sent =
-        client_.request.value(route_.key_header.empty() ? "Idempotency-Key" : route_.key_header);
+    const Field* const key_field =
+        route_.key_header.empty() ? client_.request.find("Idempotency-Key") : route_.key_field(client_.request);
+    const std::string_view as_sent = key_field ? key_field->value : std::string_view();
     // A key from a header keeps its quotes. Observe mode may have found no key.
     const bool from_header = !route_.key_header.empty() || execution.key().empty();
     if (enforced || is_withheld(client_, setup.key_header) || !client_.request.find(setup.key_header))

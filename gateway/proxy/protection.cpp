@@ -187,7 +187,7 @@ bool may_be_rolled_out(const Client& client, const Request& request) {
     const Route& route = *client.route;
     if (route.enforce_percent == 100 || route.webhook) return true;
     return route.caller_for(request).check->is_presented(request) &&
-           (route.key_header.empty() || client.request.find(route.key_header));
+           (route.key_header.empty() || route.key_field(client.request));
 }
 
 std::function<bool()> handshake_job(const Client& client, Request request) {
@@ -198,7 +198,7 @@ std::function<bool()> handshake_job(const Client& client, Request request) {
 }
 
 bool has_unquoted_key(const Client& client) {
-    const Field* key = client.request.find(client.route->key_header);
+    const Field* key = client.route->key_field(client.request);
     return key && !key->value.starts_with('"');
 }
 
@@ -253,7 +253,10 @@ private:
 
 Task<std::optional<Refusal>> Protection::read_body() {
     using telemetry::Would;
-    const std::size_t limit = route_.operation.max_request_bytes();
+    std::size_t limit = route_.operation.max_request_bytes();
+    // Adding a key must not lift the limit that the request has without one.
+    if (match_.needs_key && client_.setup->max_upload_bytes > 0)
+        limit = std::min(limit, client_.setup->max_upload_bytes);
     std::optional<Fault> fault = take_body(client_, limit);
     if (!fault && !client_.upload.done()) fault = co_await read_rest_of_body(client_, limit);
     if (!fault) co_return std::nullopt;

@@ -80,7 +80,9 @@ bool answer_preflight(Client& client) {
         request.headers.push_back({std::string(field.name), std::string(field.value)});
     client.route = route;
     client.outcome = "preflight";
-    client.send(route->cors->preflight(request, route->operation.key_header()));
+    const std::string_view announced = route->announced_key_header(head);
+    const bool is_other = route->is_other_key_header(announced);
+    client.send(route->cors->preflight(request, is_other ? announced : route->operation.key_header()));
     return true;
 }
 
@@ -93,8 +95,10 @@ bool answer_as_last_hop(Client& client) {
     return true;
 }
 
+/// A route that takes only requests with a key is left out, because it makes no request ambiguous.
 bool enforces_any_route(const Setup& setup) {
     return std::ranges::any_of(setup.routes, [](const Route& route) {
+        if (route.keyed_methods == route.methods) return false;
         return route.protects && route.enabled && !route.observes && route.enforce_percent > 0;
     });
 }
@@ -128,7 +132,7 @@ Task<bool> dispatch(Client& client) {
     if (match.ambiguous && match.route && match.route->protects && match.route->observes) {
         count_would(client, telemetry::Would::refuse_request);
     } else if (needs_protection(match, client.request)) {
-        if (!match.issues_token && match.route->skips_keyless && !client.request.find(match.route->key_header)) {
+        if (!match.issues_token && match.route->skips_keyless && !match.route->key_field(client.request)) {
             report_keyless(client);
         } else {
             const bool served = co_await protect(client, match);

@@ -34,6 +34,15 @@ void add_subscription(Request& request, identify::RequestForms& forms, const Ide
     request.principal += "#" + identity.endpoint;
 }
 
+/// Two of them with different values become a repeated header, which the engine refuses.
+void add_key_of_other_header(Request& request, const Head& head, const Route& route) {
+    const Field* const key = route.key_field(head);
+    if (key == nullptr || !route.is_other_key_header(key->name)) return;
+    for (const Field& field : head.fields)
+        if (&field == key || (route.is_other_key_header(field.name) && field.value != key->value))
+            request.headers.push_back({route.key_header, std::string(field.value)});
+}
+
 }  // namespace
 
 Request engine_request(const Head& head, const Match& match, std::string body,
@@ -55,6 +64,7 @@ Request engine_request(const Head& head, const Match& match, std::string body,
     for (const Field& field : head.fields)
         if (!withheld(field.name) || http::same_name(field.name, match.route->key_header))
             request.headers.push_back({std::string(field.name), std::string(field.value)});
+    add_key_of_other_header(request, head, *match.route);
     request.headers.push_back({"Host", std::string(head.host)});
     request.request_id = http::sane_request_id(head.value("X-Request-Id"));
     match.pattern->matches(match.reading.empty() ? head.path : match.reading, &request.parameters);

@@ -187,14 +187,17 @@ std::vector<DriverKey> caller_keys() {
 std::vector<DriverKey> route_keys() {
     return {
         key(Kind::operation, "routes.<name>", "",
-            "A route is an operation of the same name, and takes every key that is marked *operation*. Without routes, "
-            "POST and PATCH requests with `Idempotency-Key` are protected, with the caller `credential-bound`."),
+            "A route is an operation of the same name, and takes every key that is marked *operation*. The route "
+            "`default` "
+            "protects all other writes that have a key. Unless you define it, its caller is `credential-bound`."),
         list_key("routes.<name>.paths", "/**",
                  "Path patterns. `{id}` or `*` matches one segment, and a final `**` matches the rest. A segment may "
                  "have text "
                  "around one parameter, as in `{id}:cancel`. Letter case is ignored."),
-        list_key("routes.<name>.methods", "",
-                 "If not set: POST and PATCH for a protected route, and all methods otherwise."),
+        list_key(
+            "routes.<name>.methods", "",
+            "If not set: POST and PATCH for a protected route, and all methods otherwise. The route `default` also "
+            "takes PUT and DELETE if they have a key."),
         list_key("routes.<name>.hosts", "",
                  "Host names, or patterns such as `*.example.com`. Each listed host has its own keys. If not set, "
                  "all hosts share their keys, but not their responses."),

@@ -140,7 +140,7 @@ void read_replay_settings(const Section& section, Route& route) {
         route.accept_encoding = AcceptEncoding::gzip;
 }
 
-void choose_key(const Section& section, const OperationKeys& keys, Route& route, bool implicit) {
+void choose_key(const Section& section, const OperationKeys& keys, Route& route, RouteKind kind) {
     constexpr std::array sources{"key-expression", "key-from-header", "key-from-token",
                                  "key-fields",     "key-generator",   "key-rule"};
     const bool chosen = std::ranges::any_of(sources, [&](const char* key) { return keys.written(key); });
@@ -163,11 +163,12 @@ void choose_key(const Section& section, const OperationKeys& keys, Route& route,
         if (!keys.written("key-from-token")) route.policy.key = one_time_token();
         if (keys.text("key-from-token").empty())
             section.refuse("token-path", "the route's key is not a token", "remove the other key source");
-    } else if (!chosen) {
+    } else if (!chosen || (kind == RouteKind::fallback && !keys.written("key-from-header"))) {
         route.policy.key = route.dtm ? KeyRule("#query['gid'] + '/' + #query['branch_id'] + '/' + #query['op']")
                                      : header("Idempotency-Key");
     }
-    if ((implicit || route.stripe) && !keys.written("key-required")) route.policy.key_required = false;
+    if ((kind != RouteKind::configured || route.stripe) && !keys.written("key-required"))
+        route.policy.key_required = false;
     route.key_header = keys.text("key-from-header");
     route.skips_keyless = !route.webhook && !route.key_header.empty() && keys.text("key-required") == "false";
 }
@@ -209,10 +210,21 @@ void read_receipts(const Section& section, const OperationKeys& keys, Route& rou
         keys.refuse("on-unknown", "receipts decide this route's outcomes", "remove it");
 }
 
-void read_protection(const Section& gateway, const Section& section, Route& route, RouteParts& parts, bool implicit) {
+/// The fallback's caller is `credential-bound`, which needs the request hash and names nobody.
+void adapt_fallback(const Configuration& configuration, const OperationKeys& keys, Policy& policy) {
+    policy.compare = Compare::request;
+    if (configuration.text("on-unknown") == "ask" && !keys.written("outcome-resolver"))
+        policy.on_unknown = OnUnknown::hold;
+    if (keys.text("caller-required") == "true")
+        keys.refuse("caller-required", "the route `default`, which protects all other paths, identifies no caller",
+                    "add the route `default: {caller: NAME, key-required: false}`, or `default: {protect: false}`");
+}
+
+void read_protection(const Section& gateway, const Section& section, Route& route, RouteParts& parts, RouteKind kind) {
     Policy& policy = route.policy;
     policy.operation = route.name;
     const OperationKeys keys(section.configuration(), policy);
+    if (kind == RouteKind::fallback) adapt_fallback(section.configuration(), keys, policy);
     route.stripe = section.text("wire-profile") == "stripe";
     route.dtm = section.text("wire-profile") == "dtm";
     if (route.dtm && route.methods.empty()) route.methods = {"GET", "POST"};  // GET for an empty payload
@@ -220,7 +232,7 @@ void read_protection(const Section& gateway, const Section& section, Route& rout
         route.methods = route.stripe ? std::vector<std::string>{"POST"} : std::vector<std::string>{"POST", "PATCH"};
     if (!keys.written("max-request-bytes")) policy.max_request_bytes = 16 << 20;
     read_webhook(section, route);
-    if (!route.webhook) choose_callers(gateway, section, route, parts, implicit);
+    if (!route.webhook) choose_callers(gateway, section, route, parts, kind != RouteKind::configured);
     const bool bound = route.has_caller("credential-bound");
     policy.caller_rule = caller_rule_of(route);
     if (!keys.written("max-response-bytes")) policy.max_response_bytes = 1 << 20;
@@ -229,7 +241,7 @@ void read_protection(const Section& gateway, const Section& section, Route& rout
     if (bound && !keys.written("corrected-requests")) policy.corrected_requests = CorrectedRequests::allow;
     route.needs_quoted_key = section.text("wire-profile") == "ietf";
     read_resolver(section, keys, route);
-    choose_key(section, keys, route, implicit);
+    choose_key(section, keys, route, kind);
 
     if (const std::string mode = keys.text("mode"); mode != "execute" && mode != "mark")
         keys.refuse("mode", "the gateway cannot join the service's transaction", "use execute or mark");
@@ -271,6 +283,33 @@ bool Route::has_caller(std::string_view type) const {
     return std::ranges::count(callers, type, &RouteCaller::type) > 0;
 }
 
+bool Route::needs_key_for(std::string_view method) const noexcept {
+    return std::ranges::any_of(keyed_methods,
+                               [&](const std::string& one) { return base::equal_ignoring_case(one, method); });
+}
+
+bool Route::is_other_key_header(std::string_view header) const noexcept {
+    constexpr std::string_view usual = "Idempotency-Key";
+    return header.size() > usual.size() && http::same_name(header.substr(header.size() - usual.size()), usual) &&
+           http::same_name(key_header, usual);
+}
+
+const Field* Route::key_field(const Head& request) const noexcept {
+    if (const Field* const usual = request.find(key_header)) return usual;
+    const auto other =
+        std::ranges::find_if(request.fields, [&](const Field& field) { return is_other_key_header(field.name); });
+    return other == request.fields.end() ? nullptr : &*other;
+}
+
+std::string_view Route::announced_key_header(const Head& preflight) const {
+    std::string_view found;
+    for (const std::string_view header : http::list_items(preflight.value("Access-Control-Request-Headers"))) {
+        if (is_token(header) && is_other_key_header(header)) return header;
+        if (http::same_name(header, key_header)) found = header;
+    }
+    return found;
+}
+
 http::Presentation read_presentation(const Configuration& configuration) {
     const Section http(configuration, "http");
     http::Presentation presentation;
@@ -284,7 +323,7 @@ http::Presentation read_presentation(const Configuration& configuration) {
     return presentation;
 }
 
-Route read_route(const Section& gateway, const std::string& name, RouteParts& parts, bool implicit) {
+Route read_route(const Section& gateway, const std::string& name, RouteParts& parts, RouteKind kind) {
     const Section section = gateway.below("routes." + name);
     Route route;
     route.name = name;
@@ -297,7 +336,7 @@ Route read_route(const Section& gateway, const std::string& name, RouteParts& pa
     route.timeout = section.has("timeout-millis") ? section.millis("timeout-millis") : route.upstream->timeout;
     route.protects = section.flag("protect");
     if (route.protects)
-        read_protection(gateway, section, route, parts, implicit);
+        read_protection(gateway, section, route, parts, kind);
     else if (section.has("caller"))
         section.refuse("caller", "has no effect, because callers are checked only on protected routes", "remove it");
     else if (section.has_section("receipts"))

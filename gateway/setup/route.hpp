@@ -5,6 +5,7 @@
 #include "callers/webhook.hpp"
 #include "identify/senders/hash_binding.hpp"
 #include "nebis/http.hpp"
+#include "net/head.hpp"
 #include "setup/paths.hpp"
 #include "setup/upstream.hpp"
 
@@ -34,9 +35,18 @@ struct Route {
     /// The first caller whose credential the request has, or else the first.
     const RouteCaller& caller_for(const Request& request) const;
     bool has_caller(std::string_view type) const;
+    /// True if the route takes this method only from a request that has a key header.
+    bool needs_key_for(std::string_view method) const noexcept;
+    /// True for a name such as `X-Idempotency-Key`, which holds the key if the request lacks `Idempotency-Key`.
+    bool is_other_key_header(std::string_view header) const noexcept;
+    /// The header that holds this request's key; null if there is none.
+    const Field* key_field(const Head& request) const noexcept;
+    /// The name of the key header that a CORS preflight announces; empty if there is none.
+    std::string_view announced_key_header(const Head& preflight) const;
 
     std::string name;
     std::vector<std::string> hosts, methods;  ///< empty: all
+    std::vector<std::string> keyed_methods;   ///< see `needs_key_for`
     std::vector<PathPattern> paths;
     std::shared_ptr<const Upstream> upstream;
     std::chrono::milliseconds timeout{};
@@ -81,9 +91,14 @@ struct RouteParts {
     std::map<std::string, std::shared_ptr<const Caller>> callers;
 };
 
-/// Reads `routes.<name>`. `implicit` makes the route of a configuration that has none. A caller that is named by its
-/// type is added to `parts`.
-Route read_route(const Section& gateway, const std::string& name, RouteParts& parts, bool implicit);
+enum class RouteKind : std::uint8_t {
+    configured,
+    implicit,  ///< the route `default` of a configuration without a protected route
+    fallback,  ///< the same beside protected routes, for which the general settings were written
+};
+
+/// Reads `routes.<name>`. A caller that is named by its type is added to `parts`.
+Route read_route(const Section& gateway, const std::string& name, RouteParts& parts, RouteKind kind);
 
 /// Call it before the route serves requests.
 void connect_resolver(const Route& route, const Engine& engine, std::function<void(const Error&)> report);

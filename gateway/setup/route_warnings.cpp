@@ -9,24 +9,6 @@
 namespace nebis::gateway {
 namespace {
 
-constexpr std::string_view how_to_cover_other_paths =
-    "add the route `default: {caller: credential-bound, key-required: false}`, or `default: {protect: false}` if that "
-    "is intended";
-
-bool protects_clients(const Route& route) { return route.protects && !route.webhook; }
-
-/// The first protected route replaces the implicit one, which covers every path.
-bool leaves_paths_unprotected(const Section& gateway, const std::vector<Route>& routes) {
-    const auto covers_all = [](const Route& route) {
-        return route.hosts.empty() &&
-               std::ranges::any_of(route.paths, [](const PathPattern& path) { return path.text() == "/**"; });
-    };
-    const bool forwards_the_rest =
-        gateway.has("upstream") || gateway.configuration().has_section("gateway.upstreams.default");
-    return forwards_the_rest && std::ranges::any_of(routes, &Route::protects) &&
-           std::ranges::none_of(routes, covers_all);
-}
-
 class RouteReview {
 public:
     explicit RouteReview(const Section& gateway) : gateway_(gateway), configuration_(gateway.configuration()) {}
@@ -35,10 +17,6 @@ public:
         if (std::ranges::none_of(routes, &Route::protects))
             warn("routes", "no route is protected, so every retry runs again",
                  "add one, such as `default: {caller: credential-bound, key-required: false}`");
-        // Such a file has usually protected every path until its first webhook was added.
-        if (leaves_paths_unprotected(gateway_, routes) && std::ranges::none_of(routes, protects_clients))
-            warn("routes", "only webhooks are protected, so the retries of requests to other paths run again",
-                 std::string(how_to_cover_other_paths));
         for (const std::string& name : gateway_.below("callers").names()) {
             const auto uses = [&](const Route& route) {
                 return std::ranges::count(route.callers, name, &RouteCaller::name) > 0;
@@ -134,12 +112,6 @@ private:
 
 std::vector<std::string> route_warnings(const Section& gateway, const std::vector<Route>& routes) {
     return RouteReview(gateway).run(routes);
-}
-
-std::string route_notice(const Section& gateway, const std::vector<Route>& routes) {
-    if (!leaves_paths_unprotected(gateway, routes) || std::ranges::none_of(routes, protects_clients)) return {};
-    return "requests that match no route are not protected, even with an Idempotency-Key; " +
-           std::string(how_to_cover_other_paths);
 }
 
 }  // namespace nebis::gateway

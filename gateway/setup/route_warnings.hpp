@@ -8,7 +8,5 @@ namespace nebis::gateway {
 /// Returns a warning for each setting with which the routes protect less than they seem to. Refuses a path in
 /// another router's syntax.
 std::vector<std::string> route_warnings(const Section& gateway, const std::vector<Route>& routes);
-/// Says that some paths are not protected, where that may well be intended. Otherwise it is empty.
-std::string route_notice(const Section& gateway, const std::vector<Route>& routes);
 
 }  // namespace nebis::gateway

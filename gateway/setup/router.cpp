@@ -12,7 +12,15 @@ namespace {
 /// An exact name, then the longest wildcard, then any host.
 std::size_t host_rank(std::string_view host) { return host.empty() || host.starts_with('*') ? host.size() : SIZE_MAX; }
 
-bool is_protected(const Match& match) { return match.route && match.route->protects; }
+/// Of the readings of one request, the one with the highest rank decides.
+int protection_rank(const Match& match) {
+    if (!match.route || !match.route->protects) return 0;
+    return match.needs_key ? 1 : 2;
+}
+
+bool has_key_for(const Route& route, const Head& request) {
+    return route.key_field(request) || (request.method == "OPTIONS" && !route.announced_key_header(request).empty());
+}
 
 }  // namespace
 
@@ -63,27 +71,32 @@ void Router::add(std::span<const Route> routes, const Section& gateway) {
                             "give them different paths, methods or hosts");
 }
 
-Match Router::find_exactly(std::string_view host, std::string_view method, std::string_view path) const {
-    for (const Entry& entry : entries_)
-        if (entry.allows(method) && (entry.host.empty() || host_matches(entry.host, host)) &&
-            entry.pattern->matches(path))
-            return {.route = entry.route, .pattern = entry.pattern, .issues_token = entry.issues_token};
+Match Router::find_exactly(std::string_view host, std::string_view method, std::string_view path,
+                           const Head* request) const {
+    for (const Entry& entry : entries_) {
+        if (!entry.allows(method) || (!entry.host.empty() && !host_matches(entry.host, host))) continue;
+        if (!entry.pattern->matches(path)) continue;
+        const bool needs_key = entry.route->needs_key_for(method);
+        if (needs_key && request && !has_key_for(*entry.route, *request)) continue;
+        return {
+            .route = entry.route, .pattern = entry.pattern, .issues_token = entry.issues_token, .needs_key = needs_key};
+    }
     return {};
 }
 
 Match Router::find(const Head& request, std::string_view method) const {
     const std::string host = uses_hosts_ ? host_name(request.host) : std::string();
     const std::string_view other_method = method_override(request);
-    if (other_method.empty() && is_plain_path(request.path)) return find_exactly(host, method, request.path);
+    if (other_method.empty() && is_plain_path(request.path)) return find_exactly(host, method, request.path, &request);
     std::optional<Match> best;
     for (const std::string& reading : readings_of(request.path)) {
         for (const std::string_view meant : {method, other_method}) {
             if (meant.empty()) continue;
-            Match match = find_exactly(host, meant, reading);
+            Match match = find_exactly(host, meant, reading, &request);
             match.reading = reading;
-            if (!best || (is_protected(match) && !is_protected(*best)))
+            if (!best || protection_rank(match) > protection_rank(*best))
                 best = std::move(match);
-            else if (is_protected(match) && match.route != best->route)
+            else if (protection_rank(match) == 2 && match.route != best->route)
                 best->ambiguous = true;
         }
     }

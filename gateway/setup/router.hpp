@@ -16,6 +16,7 @@ struct Match {
     std::string reading = {};   ///< the form of the path that matched, unless the path is plain
     bool issues_token = false;  ///< the route's `token-path` matched
     bool ambiguous = false;     ///< the request could mean two protected routes
+    bool needs_key = false;     ///< the route has matched only because the request has a key
 };
 
 /// The value of a header such as X-HTTP-Method-Override; empty if there is none.
@@ -29,8 +30,9 @@ public:
     /// The same for routes that were checked when they were loaded.
     void add(std::span<const Route> routes);
     Match find(const Head& request, std::string_view method) const;
-    /// The same for one reading of a request.
-    Match find_exactly(std::string_view host, std::string_view method, std::string_view path) const;
+    /// The same for one reading of a request. Without `request`, it counts as one that has a key.
+    Match find_exactly(std::string_view host, std::string_view method, std::string_view path,
+                       const Head* request = nullptr) const;
 
 private:
     struct Entry {

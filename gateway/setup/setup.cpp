@@ -4,6 +4,7 @@
 #include "base/ascii.hpp"
 #include "nebis/gateway.hpp"
 #include "outcomes/receipts.hpp"
+#include "setup/default_route.hpp"
 #include "setup/route_callers.hpp"
 #include "setup/route_moves.hpp"
 #include "setup/route_warnings.hpp"
@@ -90,16 +91,6 @@ void refuse_loop(const Section& gateway, const Upstream& upstream, const SocketA
     }
 }
 
-/// Routes that only exempt some paths leave the others to the default route.
-bool keeps_default_route(const Setup& setup) {
-    const auto replaces_default = [](const Route& route) {
-        const auto covers_all = [](const PathPattern& path) { return path.text() == "/**"; };
-        return route.protects || route.name == "default" ||
-               (route.hosts.empty() && std::ranges::any_of(route.paths, covers_all));
-    };
-    return setup.routes.empty() || (setup.default_upstream && std::ranges::none_of(setup.routes, replaces_default));
-}
-
 /// Keeps clients from speaking to the service as the gateway.
 void reserve_questions(const Section& gateway, Setup& setup) {
     if (std::ranges::any_of(setup.routes, [](const Route& route) { return route.receipts != nullptr; }))
@@ -133,12 +124,12 @@ void read_routes(const Section& gateway, Setup& setup) {
     for (const std::string& name : gateway.below("callers").names()) parts.callers[name] = read_caller(gateway, name);
 
     const auto names = gateway.below("routes").names();
-    for (const std::string& name : names) setup.routes.push_back(read_route(gateway, name, parts, false));
-    if (keeps_default_route(setup)) setup.routes.push_back(read_route(gateway, "default", parts, true));
+    for (const std::string& name : names)
+        setup.routes.push_back(read_route(gateway, name, parts, RouteKind::configured));
+    complete_default_route(gateway, setup.routes, parts);
     setup.router.add(setup.routes, gateway);
     setup.warnings = route_warnings(gateway, setup.routes);
     reserve_questions(gateway, setup);
-    setup.notice = route_notice(gateway, setup.routes);
 
     for (const auto& [name, caller] : parts.callers) {
         const std::string type = gateway.text("callers." + name + ".type");
@@ -206,9 +197,6 @@ Result<void> register_routes(Setup& setup, const Setup* replaced, const Configur
     for (const std::string& warning : setup.warnings)
         telemetry::log_of(engine).log.write(
             {.level = telemetry::Level::warn, .message = "configuration", .detail = warning});
-    if (!setup.notice.empty())
-        telemetry::log_of(engine).log.write(
-            {.level = telemetry::Level::info, .message = "configuration", .detail = setup.notice});
     if (replaced) setup.token_lifetime = replaced->token_lifetime;  // the engine keeps its own until a restart
     setup.engine = engine;
     setup.cors.emplace(engine, setup.presentation);

@@ -48,7 +48,6 @@ struct Setup {
     Router router;
     PrivatePaths private_paths;
     std::vector<std::string> warnings;  ///< about the routes
-    std::string notice;                 ///< see `route_notice`
     /// Whether the log has said that a request with a key matched no route.
     mutable std::atomic_flag reported_unrouted_key;
     std::vector<std::shared_ptr<const Upstream>> upstreams;

@@ -65,7 +65,8 @@ class Client:
 class AdminTest(GatewayTest):
     def start_admin(self, dashboard=None, top=None, pay=None, more_routes=None, **gateway):
         """Starts a gateway on SQLite with the routes `pay` and `ship`."""
-        routes = {"pay": route("/pay", **(pay or {})), "ship": route("/ship"), **(more_routes or {})}
+        routes = {"pay": route("/pay", **(pay or {})), "ship": route("/ship"), "default": {"protect": False},
+                  **(more_routes or {})}
         top = {"analysis": {"interval_millis": 200}, **({"dashboard": dashboard} if dashboard else {}), **(top or {})}
         self.start(top=top, store="sqlite", routes=routes, **gateway)
         self.api = Client(int(re.search(r"admin on http://\S+:(\d+)", self.gateway.log())[1]))

@@ -6,7 +6,7 @@ if(TARGET nebis)
         nebis_script_test(gateway.${topic} COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/${topic}_test.py" $<TARGET_FILE:nebis>
                           LABELS integration TIMEOUT 300 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
     endforeach()
-    foreach(topic IN ITEMS binding fields identity_providers outcomes own_logins receipts refusals rehearsal resolvers route_checks subscriptions webhooks)
+    foreach(topic IN ITEMS binding default_route fields identity_providers outcomes own_logins receipts refusals rehearsal resolvers route_checks subscriptions webhooks)
         nebis_script_test(gateway.${topic} COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/${topic}_test.py" $<TARGET_FILE:nebis>
                           LABELS integration TIMEOUT 300 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
     endforeach()

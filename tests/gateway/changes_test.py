@@ -58,7 +58,6 @@ class Routes(ChangeTest):
         self.configure(store="sqlite", routes={"pay": bound("/orders")})
         self.assertTrue(self.gateway.reload())
         self.assert_old_records_answer()
-        self.assert_logged("some requests of this route are no longer protected")
         second = self.assert_fresh(self.post("new"))
 
         self.restart(store="sqlite", routes={"charge": bound("/{anything}")})
@@ -70,6 +69,11 @@ class Routes(ChangeTest):
         self.assert_old_records_answer()
         self.assert_replay(self.post("new"), second)
         self.assert_replay(self.post("newer"), third)
+
+    def test_a_route_that_is_no_longer_protected_is_logged(self):
+        self.configure(store="sqlite", routes={"pay": bound("/orders"), "default": {"protect": False}})
+        self.assertTrue(self.gateway.reload())
+        self.assert_logged("some requests of this route are no longer protected")
 
     def test_another_instance_learns_of_the_move_from_the_store(self):
         routes = {"pay": bound("/orders")}

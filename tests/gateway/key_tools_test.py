@@ -18,8 +18,9 @@ class KeyTools(GatewayTest):
 
     def findings(self, capture, code=1):
         (self.folder / "capture").write_text(capture)
-        report, = json.loads(self.nebis("lint", "--traffic", "capture", "-o", "json", code=code).stdout)
-        return [(one["kind"], one["detail"], one["entries"]) for one in report["traffic"]["findings"]]
+        reports = json.loads(self.nebis("lint", "--traffic", "capture", "-o", "json", code=code).stdout)
+        return [(one["kind"], one["detail"], one["entries"])
+                for report in reports for one in report["traffic"]["findings"]]
 
     def test_explains_the_record_that_the_gateway_stores(self):
         self.start(store="sqlite", routes={"pay": route(caller="credential-bound")})

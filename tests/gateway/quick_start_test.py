@@ -24,9 +24,9 @@ class QuickStart(GatewayTest):
     def test_passes_everything_else(self):
         self.quick()
         for _ in range(2):
-            self.assert_fresh(self.post(None))
-            for method in ("GET", "PUT", "DELETE"):
-                self.assert_fresh(self.post(method=method))
+            self.assert_fresh(self.post(method="GET"))
+            for method in ("POST", "PUT", "DELETE"):
+                self.assert_fresh(self.post(None, method=method))
         self.assert_runs(8)
         self.assertTrue((self.folder / "nebis.db").exists())
 

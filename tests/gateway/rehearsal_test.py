@@ -117,9 +117,9 @@ class Rehearsal(WebhookTest):
         self.start()
         self.post(None)
         self.assertNotIn("key-from-header", self.gateway.log())
-        self.post(None, headers={"X-Idempotency-Key": "k1"})
+        self.post(None, headers={"Idempotency-Token": "k1"})
         self.assertEqual(self.gateway.metric('nebis_keyless_total{operation="default"}'), 2)
-        eventually(lambda: "key-from-header: X-Idempotency-Key" in self.gateway.log(), "the warning")
+        eventually(lambda: "key-from-header: Idempotency-Token" in self.gateway.log(), "the warning")
 
     def test_stripe_should_retry_releases_the_key(self):
         self.start(routes={"orders": route(wire_profile="stripe")})

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """A configuration that protects less than it seems to is refused or warned about."""
-from support import NEBIS, GatewayTest, eventually, main, route
+from support import NEBIS, GatewayTest, main, route
 
 UPLOADS = {"uploads": {"paths": "/upload", "protect": False}}
 
@@ -17,25 +17,6 @@ class RouteChecks(GatewayTest):
         first = self.assert_fresh(self.post())
         self.assert_replay(self.post(), first)
         self.assert_fresh(self.post(target="/upload"))
-
-    def test_unprotected_requests_are_logged(self) -> None:
-        self.start(routes={"pay": route("/pay")})
-        self.post()
-        self.assert_logged("with an idempotency key matched no route")
-
-    def test_an_unprotected_put_with_a_key_is_logged(self) -> None:
-        self.start(routes=UPLOADS)
-        self.post(method="PUT")
-        eventually(lambda: "with an idempotency key matched no route" in self.gateway.log(), "the warning")
-
-    def test_a_first_route_says_that_other_paths_are_not_protected(self) -> None:
-        events = {"events": {"paths": "/hooks", "webhook": {"provider": "stripe", "secret": "s"}}}
-        for routes, text in (events, "only webhooks are protected"), ({"pay": route()}, "match no route are not"):
-            self.assert_check(0, text, routes=routes)
-            self.start(routes=routes)
-            eventually(lambda text=text: text in self.gateway.log(), "the line at the start")
-            self.configure(routes=routes | {"default": {"protect": False}})
-            self.assertEqual(self.run_program(NEBIS, "gateway", "-t", "--config", "nebis.yaml").stderr, "")
 
     def test_patterns_of_other_routers(self) -> None:
         for path in ("/orders/[0-9]+/pay", "/orders/[id]", "/(a|b)", "/orders$", "/a/.+", "/a/:id.json", "/a/{rest+}"):

@@ -11,8 +11,8 @@ class Matching(GatewayTest):
         self.assert_problem(missing, 400, "key-missing")
         self.assertEqual(missing.get("Link"), '<https://shop.test/keys#key-missing>; rel="describedby"')
         for _ in range(2):
-            self.assert_fresh(self.post(target="/orders/1"))
-            self.assert_fresh(self.post(method="PUT"))
+            self.assert_fresh(self.post(None, target="/orders/1"))
+            self.assert_fresh(self.post(None, method="PUT"))
 
     def test_no_route_and_no_default_upstream(self):
         self.start(upstreams={"shop": {"urls": self.service.url}}, routes={"orders": route(upstream="shop")})

@@ -205,6 +205,11 @@ class GatewayTest(unittest.TestCase):
     def post(self, *arguments, **options):
         return self.gateway.exchange(order(*arguments, **options))
 
+    def send_directly(self, data):
+        """Sends a request to the service, without the gateway."""
+        with Connection(socket.create_connection(("127.0.0.1", self.service.port), PATIENCE)) as connection:
+            return connection.send(data).response("POST")
+
     def get(self, target="/", headers=()):
         return self.gateway.exchange(request("GET", target, headers))
 

@@ -75,6 +75,12 @@ const Policy* KeyRules::route(const std::string& operation) const {
     return found == routes_.end() ? nullptr : &found->second;
 }
 
+std::string KeyRules::only_operation() const {
+    if (operations.size() == 1) return operations.begin()->first;
+    if (operations.size() != 2 || !route("default")) return {};
+    return operations.begin()->first == "default" ? operations.rbegin()->first : operations.begin()->first;
+}
+
 Result<std::string> KeyRules::assign(Request& request, const std::string& wanted) {
 #ifdef NEBIS_BUILD_GATEWAY
     if (gateway_ && !request.method.empty() && (wanted.empty() || route(wanted))) {
@@ -88,7 +94,7 @@ Result<std::string> KeyRules::assign(Request& request, const std::string& wanted
     if (request.path.size() > 1 && request.path.ends_with('/')) request.path.pop_back();
     for (const auto& [name, explainer] : operations)
         if ((wanted.empty() || name == wanted) && fits_route_name(name, request)) return name;
-    const std::string name = wanted.empty() && operations.size() == 1 ? operations.begin()->first : wanted;
+    const std::string name = wanted.empty() ? only_operation() : wanted;
     const bool is_read = request.method == "GET" || request.method == "HEAD" || request.method == "OPTIONS";
     const bool is_other_route = name.find(" /") != std::string::npos && !request.method.empty();
     return operations.contains(name) && !is_read && !is_other_route ? name : std::string();

@@ -31,6 +31,9 @@ public:
     bool callers_verified = true;
 
 private:
+    /// Empty if there are several. A gateway's default route does not count beside another.
+    std::string only_operation() const;
+
     std::map<std::string, Policy> routes_;
 #ifdef NEBIS_BUILD_GATEWAY
     std::optional<gateway::Routes> gateway_;

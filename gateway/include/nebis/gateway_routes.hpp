@@ -25,8 +25,6 @@ public:
     std::vector<Policy> policies() const;
     /// About settings with which the routes protect less than they seem to.
     const std::vector<std::string>& warnings() const noexcept;
-    /// Says that requests which match no route are not protected; empty if there are none, or a warning says so.
-    const std::string& notice() const noexcept;
 
     /// Turns `request` into what the gateway would pass to the engine, and returns its operation; empty if no protected
     /// route matches. A request that has a principal keeps it. If the route's caller check needs the network or fails,
