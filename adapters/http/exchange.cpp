@@ -18,7 +18,7 @@ struct Exchange::State {
     std::vector<Header> headers;     ///< All headers of the handler's reply, including those that are not stored.
     std::optional<Response> unkept;  ///< A "not executed" or "unknown" reply. It is sent, but never stored.
     bool replied = false;
-    bool rolls_back_errors = false;
+    bool is_atomic = false;
     bool sent_own_reply = false;
     std::function<void(Response&)> stamp = {};
 
@@ -90,9 +90,9 @@ Certainty certainty_of(const Reply& reply) noexcept {
     switch (reply.status) {
         case 401:  // an authentication challenge is not a result and cannot be replayed
         case 407:
-        case 408:
         case 425:
         case 429: return Certainty::not_executed;
+        case 408:  // a time-out may answer while the handler goes on
         case 502:
         case 504: return Certainty::unknown;
         case 503:
@@ -102,7 +102,8 @@ Certainty certainty_of(const Reply& reply) noexcept {
 }
 
 Certainty certainty_with_retry_after(const Reply& reply) noexcept {
-    const bool asks_for_retry = reply.status / 100 == 4 && find_header(reply.headers, "Retry-After") != nullptr;
+    const bool is_refusal = reply.status / 100 == 4 && reply.status != 408;
+    const bool asks_for_retry = is_refusal && find_header(reply.headers, "Retry-After") != nullptr;
     return asks_for_retry && !stated_outcome(reply.headers) ? Certainty::not_executed : certainty_of(reply);
 }
 
@@ -116,7 +117,11 @@ Response Exchange::State::keep(Response reply) {
     Reply seen{reply.status, std::move(reply.body), std::move(reply.headers)};
     auto certainty = presentation->certainty ? presentation->certainty(seen) : certainty_with_retry_after(seen);
     const bool fails = seen.status >= 400 || find_header(seen.headers, base::returned_failure_header) != nullptr;
-    const bool rolls_back = rolls_back_errors && fails && !stated_outcome(seen.headers);
+    const bool fails_in_transaction = is_atomic && fails && !stated_outcome(seen.headers);
+    // The rollback is the evidence that a time-out lacks.
+    if (fails_in_transaction && seen.status == 408 && certainty == Certainty::unknown)
+        certainty = Certainty::not_executed;
+    const bool rolls_back = fails_in_transaction && presentation->rolls_back_errors;
     // The text of a refusal cannot hold a NUL byte.
     const bool can_be_refusal = seen.status < 500 && !reply.tombstone && seen.body.find('\0') == std::string::npos;
     if (rolls_back && !can_be_refusal) certainty = Certainty::not_executed;
@@ -153,7 +158,7 @@ Exchange::Exchange(std::shared_ptr<const Presentation> presentation)
     : state_(std::make_shared<State>(State{std::move(presentation), {}, {}, false})) {}
 
 Handler Exchange::wrap(std::shared_ptr<const Handler> handler) const {
-    state_->rolls_back_errors = state_->presentation->rolls_back_errors && handler->runner();
+    state_->is_atomic = handler->runner() != nullptr;
     if (handler->later())
         return Handler::atomic_later(
             handler->runner(),

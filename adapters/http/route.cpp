@@ -54,6 +54,17 @@ Route::Parts register_route(const Engine& engine, Policy policy, std::shared_ptr
             .has_steps = !policy.steps.empty()};
 }
 
+/// A 500 may come before or after the effect, and a resolver can tell which.
+Presentation for_operation(Presentation presentation, const Operation& operation) {
+    if (!base::asks_resolver(operation)) return presentation;
+    presentation.certainty = [usual = std::move(presentation.certainty)](const Reply& reply) {
+        const Certainty certainty = usual ? usual(reply) : certainty_with_retry_after(reply);
+        const bool is_in_doubt = reply.status == 500 && certainty == Certainty::done && !stated_outcome(reply.headers);
+        return is_in_doubt ? Certainty::unknown : certainty;
+    };
+    return presentation;
+}
+
 bool has_lost_its_body(const Request& request) {
     const Header* const length = request.body.empty() ? find_header(request.headers, "Content-Length") : nullptr;
     return length != nullptr && length->value.find_first_not_of('0') != std::string::npos;
@@ -132,8 +143,9 @@ Route::Route(const Engine& engine, Policy policy, std::shared_ptr<TransactionRun
 
 Route::Route(Parts parts)
     : engine_(std::move(parts.engine)),
-      state_(new State{parts.operation, parts.presentation, Cors(engine_, parts.presentation), parts.handles_cors,
-                       parts.requires_body, parts.checks_keyless_repeats, parts.has_steps}) {}
+      state_(new State{parts.operation, for_operation(parts.presentation, parts.operation),
+                       Cors(engine_, parts.presentation), parts.handles_cors, parts.requires_body,
+                       parts.checks_keyless_repeats, parts.has_steps}) {}
 
 Served Route::answer(const Result<Request>& request, Handler handler) const {
     if (auto response = state_->answer_at_once(request)) return {*std::move(response)};

@@ -170,6 +170,10 @@ Certainty Receipts::certainty_of(Response& response) const {
 
 void Receipts::apply_write_rule(Response& response, bool has_committed) const {
     const bool may_have_written = !receipt::take_denial_of_writes(response) && has_committed;
+    // The committed receipt is the evidence that a time-out lacks. Without one, closing the attempt decides.
+    const bool is_time_out = response.status == 408 && certainty_of(response) == Certainty::unknown;
+    if (is_time_out && has_committed && !http::stated_outcome(response.headers))
+        response.headers.push_back({std::string(http::outcome_header), may_have_written ? "final" : "not-executed"});
     if (!may_have_written || http::stated_outcome(response.headers)) return;
     if (certainty_of(response) == Certainty::not_executed || !redirect_digest(response).empty())
         response.headers.push_back({std::string(http::outcome_header), "final"});

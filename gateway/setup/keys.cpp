@@ -215,10 +215,11 @@ std::vector<DriverKey> route_keys() {
                  "Statuses, or classes such as `5xx`, that are stored and replayed. By default, all that the next two "
                  "keys do not cover."),
         list_key("routes.<name>.release-statuses", "",
-                 "Statuses that mean \"nothing happened\", so that the key may run again. Added to 401, 407, 408, 425, "
-                 "429, and 503 or any 4xx with `Retry-After`."),
+                 "Statuses that mean \"nothing happened\", so that the key may run again. Added to 401, 407, 425, "
+                 "429, and 503 or any 4xx but 408 with `Retry-After`."),
         list_key("routes.<name>.unknown-statuses", "",
-                 "Statuses that leave the outcome unknown. Added to 502, 504, and 503 without `Retry-After`."),
+                 "Statuses that leave the outcome unknown. Added to 408, 502, 504, 503 without `Retry-After`, and 500 "
+                 "if the route has a resolver."),
         choice_key("routes.<name>.accept-encoding", "", {"identity", "gzip", "keep"},
                    "The `Accept-Encoding` that the service gets: `identity`, `gzip` if the client accepts it, or the "
                    "client's own. If not set: `gzip`, or `identity` for a webhook. A signed "

@@ -67,9 +67,9 @@ bool asks_stripe_client_to_retry(const http::Reply& reply) {
     return header != nullptr && base::equal_ignoring_case(header->value, "true");
 }
 
-/// A handler may crash or redirect after it has acted. Any other failure is a refusal.
+/// A handler may crash, time out or redirect after it has acted. Any other failure is a refusal.
 bool may_follow_effect(const http::Reply& reply) {
-    if (reply.status == 302 || reply.status == 303) return true;
+    if (reply.status == 302 || reply.status == 303 || reply.status == 408) return true;
     return reply.status >= 500 && http::certainty_of(reply) != Certainty::not_executed;
 }
 
@@ -88,6 +88,8 @@ std::function<Certainty(const http::Reply&)> read_statuses(const Section& sectio
                 section.refuse(key, item + " is in two lists", "keep it in one");
         }
     }
+    // A 500 may come before or after the effect, and a resolver can tell which.
+    if (route.asks_resolver && !listed.contains(5)) listed.emplace(500, Certainty::unknown);
     // For dtm, 409 is a final failure whatever its headers are.
     const auto by_status = route.dtm ? http::certainty_of : http::certainty_with_retry_after;
     return
@@ -261,6 +263,7 @@ void read_protection(const Section& gateway, const Section& section, Route& rout
     route.enforce_percent = section.number("enforce-percent");
     choose_bindings(gateway, route);
     read_replay_settings(section, route);
+    route.asks_resolver = route.has_resolver && keys.text("on-unknown") == "ask" && !section.has_section("receipts");
     route.presentation = route_presentation(section, route);
     if (section.has_section("receipts")) read_receipts(section, keys, route);
 }

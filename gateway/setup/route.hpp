@@ -67,6 +67,7 @@ struct Route {
     bool observes = false;
     bool allows_corrections = false;  ///< another request may take a key that was released
     bool has_resolver = false;        ///< a URL, a plug-in or receipts
+    bool asks_resolver = false;       ///< a URL or a plug-in decides its unknown outcomes
     bool stripe = false;
     bool dtm = false;
     const callers::WebhookProvider* webhook = nullptr;

@@ -52,11 +52,6 @@ private:
                  "the route has receipts and no `paths`, so it covers handlers that are not prepared for them, and "
                  "bypasses the path rules of any proxy in front of the service",
                  "list the paths that write receipts in a route of their own");
-        const auto kept = gateway_.list(key + ".keep-statuses");
-        if (route.has_resolver && keeps_failures &&
-            std::ranges::none_of(kept, [](const std::string& one) { return one.starts_with('5'); }))
-            warn(key, "a 500 is stored and replayed, so the resolver is never asked about it",
-                 "set `unknown-statuses: [500]`, or `keep-statuses: [500]` if that is intended");
         if (!route.webhook && !route.dtm && (is_public || keeps_failures) && looks_like_webhook(route))
             warn(key,
                  std::string("this looks like a webhook route without `webhook`: ") +

@@ -2,7 +2,7 @@
 """How a service says what happened, and what its replays keep."""
 import gzip
 
-from support import GatewayTest, main, route
+from support import GatewayTest, main, order, route
 
 SEAL = {"seal": {"keys": {"k1": {"secret": "0123456789abcdefghijklmnopqrstuvwxyz"}}}}
 ADA, BOB = {"Cookie": "sid=ada"}, {"Cookie": "sid=bob"}
@@ -42,6 +42,20 @@ class Outcomes(GatewayTest):
         self.assertEqual(self.retry_after(409, {}), "replayed")
         self.start(routes={"orders": route(keep_statuses="409")})
         self.assertEqual(self.retry_after(409, {"Retry-After": 1}), "replayed")
+
+    def test_time_out_of_a_handler_that_goes_on(self) -> None:
+        self.answer(408)
+        for _ in range(2):
+            self.send_directly(order())
+        self.assert_runs(2)
+        for profile in "standard", "dtm":
+            self.start(routes={"orders": route(wire_profile=profile, key_from_header="Idempotency-Key")})
+            runs = self.service.runs
+            for headers in {}, {"Retry-After": 1}:
+                self.assertNotIn(self.retry_after(408, headers), ("ran", "replayed"))
+            self.assert_runs(runs + 2)
+        self.start(routes={"orders": route(release_statuses=408)})
+        self.assertEqual(self.retry_after(408, {}), "ran")
 
     def test_new_session_learns_the_status_of_a_refusal(self) -> None:
         self.start(top=SEAL, store="sqlite")

@@ -182,7 +182,8 @@ class Writes(ReceiptTest):
 
     def test_no_status_frees_the_key_after_a_write(self) -> None:
         self.start_shop(release_statuses=402)
-        for status, headers in (429, {}), (402, {}), (409, {"Retry-After": "1"}), (307, {"Location": "/orders/"}):
+        for status, headers in ((429, {}), (408, {}), (402, {}), (409, {"Retry-After": "1"}),
+                                (307, {"Location": "/orders/"})):
             self.assert_retry(status, status, headers)
 
     def test_status_frees_the_key_on_evidence(self) -> None:
@@ -190,6 +191,8 @@ class Writes(ReceiptTest):
         self.assert_retry(201, 429, {"Nebis-Receipt-Writes": "none"})
         self.assert_retry(201, 429, {"Idempotency-Outcome": "not-executed"})
         self.assert_retry(201, 429, {}, "rolled-back")
+        self.assert_retry(201, 408, {"Nebis-Receipt-Writes": "none"})
+        self.assert_retry(201, 408, {}, "rolled-back")
         self.assert_retry(429, 429, {"Nebis-Receipt-Writes": "some"})
         self.assert_retry(429, 429, {"Idempotency-Outcome": "final"})
 

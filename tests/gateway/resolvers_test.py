@@ -84,10 +84,18 @@ class Resolvers(WebhookTest):
         def warnings(**settings: object) -> str:
             self.configure(routes={"orders": route(**settings)})
             return self.run_program(NEBIS, "gateway", "-t", "--config", "nebis.yaml").stderr
-        self.assertIn("unknown-statuses: [500]", warnings(resolver_url=PATH))
         self.assertIn("clients can reach", warnings(resolver_url="/index.php?r=outcome"))
-        for setting in ("unknown_statuses", "keep_statuses"):
-            self.assertNotIn("resolver", warnings(resolver_url=PATH, **{setting: 500}))
+        self.assertNotIn("resolver", warnings(resolver_url=PATH))
+
+    def test_it_is_asked_about_a_500(self) -> None:
+        resolver = self.serve(lambda connection, _: connection.reply(200, {"outcome": "did-not-happen"}))
+        for settings, retried in ({}, 201), ({"keep_statuses": "5xx"}, 500), ({"on_unknown": "retry"}, 500):
+            self.start(routes={"orders": route(resolver_url=resolver.url, **settings)})
+            self.answer(500)
+            self.assert_fresh(self.post(), 500)
+            self.answer(201)
+            self.assertEqual(self.post().status, retried, settings)
+        self.assertEqual(resolver.runs, 1)
 
 
 if __name__ == "__main__":

@@ -166,7 +166,7 @@ class Settings(GatewayTest):
     def test_default_statuses(self):
         self.start()
         self.assert_statuses([200, 201, 202, 204, 206, 301, 303, 400, 403, 406, 409, 418, 422, 500],
-                             [401, 407, 408, 425, 429], [502, 503, 504])
+                             [401, 407, 425, 429], [408, 502, 503, 504])
         self.answer(503, b"", {"Retry-After": 1})
         self.assert_fresh(self.post(), 503)
         self.assert_fresh(self.post(), 503)

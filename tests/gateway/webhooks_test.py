@@ -31,7 +31,7 @@ class Webhooks(WebhookTest):
 
     def test_failure_that_may_follow_an_effect_is_held(self) -> None:
         self.start_providers()
-        for status in (302, 303, 500, 503, 524):
+        for status in (302, 303, 408, 500, 503, 524):
             self.answer(status)
             delivery = self.signed("stripe", f"e{status}")
             self.assert_fresh(self.deliver("stripe", delivery), status)

@@ -31,6 +31,9 @@ Result<std::uint64_t> note_request(const Engine& engine, const Operation& operat
 /// engine alive.
 std::function<bool()> watch_old_records(const Engine& engine, std::string operation);
 
+/// True if a resolver decides the unknown outcomes of this operation, whose effects no transaction undoes.
+bool asks_resolver(const Operation& operation);
+
 /// Empty unless the operation's key is an expression.
 std::string key_expression_of(const Operation& operation);
 /// The names under `operations` in the configuration for which no operation is registered.

@@ -57,6 +57,11 @@ std::function<bool()> watch_old_records(const Engine& engine, std::string operat
     };
 }
 
+bool asks_resolver(const Operation& operation) {
+    const config::OperationSettings& settings = operation.state()->settings;
+    return settings.mode == Mode::execute && settings.steps.empty() && settings.on_unknown == OnUnknown::ask;
+}
+
 std::string key_expression_of(const Operation& operation) {
     const KeyRule& key = operation.state()->settings.key;
     return key.kind() == KeyRule::Kind::expression ? std::string(key.text()) : std::string();

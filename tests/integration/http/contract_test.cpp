@@ -222,6 +222,33 @@ TEST_F(HttpContract, while_a_resolver_is_asked_a_held_outcome_says_when_to_come_
     EXPECT_EQ(runs, 1);
 }
 
+TEST_F(HttpContract, a_time_out_holds_the_key) {
+    open().post("/orders", by_header(), [&](const Request&) { return ++runs, Reply{408}; });
+    serve();
+    EXPECT_EQ(post("k").status, 408);
+    EXPECT_TRUE(eventually([&] { return word(post("k")) == "outcome-unknown"; }));
+    EXPECT_EQ(runs, 1);
+}
+
+TEST_F(HttpContract, a_resolver_is_asked_about_a_500) {
+    struct NothingHappened : OutcomeResolver {
+        Resolution resolve(const Record&, Deadline) override { return {Resolution::Kind::did_not_happen, {}}; }
+    };
+    auto policy = by_header();
+    policy.on_unknown = OnUnknown::ask;
+    policy.outcome_resolver = std::make_shared<NothingHappened>();
+    open().post("/orders", policy, [&](const Request& request) {
+        if (request.body == "final") return Reply{500, "saved", {{"Idempotency-Outcome", "final"}}};
+        return Reply{++runs == 1 ? 500 : 201};
+    });
+    serve();
+    EXPECT_EQ(post("k").status, 500);
+    EXPECT_TRUE(eventually([&] { return post("k").status == 201; }));
+    EXPECT_EQ(runs, 2);
+    EXPECT_EQ(post("f", "final").status, 500);
+    EXPECT_TRUE(replayed(post("f", "final")));
+}
+
 TEST_F(HttpContract, C11_a_fenced_off_attempt_is_503_and_a_retry_reads_what_counts) {
     const std::string quick =
         "nebis: {idempotent: {lock-expire-millis: 300, budget-millis: 250, lock-renew: {enabled: false}, "

@@ -45,11 +45,11 @@ struct Principal {
     std::string tenant = {};
 };
 
-/// Classifies a response that a handler *returns*. The statuses 401, 407, 408, 425, 429, and 503 with `Retry-After`,
-/// are `not_executed`, so the key may run again. 502, 504, and 503 without that header, are `unknown`. All others are
+/// Classifies a response that a handler *returns*. The statuses 401, 407, 425, 429, and 503 with `Retry-After`, are
+/// `not_executed`, so the key may run again. 408, 502, 504, and 503 without that header, are `unknown`. All others are
 /// `done` and are stored. The header `Idempotency-Outcome` overrides the status: `final`, `not-executed` or `unknown`.
 Certainty certainty_of(const Reply& reply) noexcept;
-/// The same, but a 4xx status with `Retry-After` is `not_executed` too.
+/// The same, but any other 4xx status with `Retry-After` is `not_executed` too.
 Certainty certainty_with_retry_after(const Reply& reply) noexcept;
 
 /// How answers are turned into HTTP responses.

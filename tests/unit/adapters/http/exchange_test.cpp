@@ -301,9 +301,8 @@ TEST(HttpExchange, what_handlers_throw_is_told_without_its_text) {
 TEST(HttpExchange, C22_statuses_are_sorted_by_what_they_say_about_the_effect) {
     for (const int status : {200, 201, 202, 204, 206, 301, 303, 400, 402, 403, 404, 409, 418, 422, 500, 501})
         EXPECT_EQ(certainty_of({status}), Certainty::done) << status;
-    for (const int status : {401, 407, 408, 425, 429})
-        EXPECT_EQ(certainty_of({status}), Certainty::not_executed) << status;
-    for (const int status : {502, 503, 504}) EXPECT_EQ(certainty_of({status}), Certainty::unknown) << status;
+    for (const int status : {401, 407, 425, 429}) EXPECT_EQ(certainty_of({status}), Certainty::not_executed) << status;
+    for (const int status : {408, 502, 503, 504}) EXPECT_EQ(certainty_of({status}), Certainty::unknown) << status;
     EXPECT_EQ(certainty_of({503, "", {{"retry-after", "5"}}}), Certainty::not_executed);
 }
 
