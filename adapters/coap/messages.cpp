@@ -156,7 +156,7 @@ void read_options(const coap_pdu_t* pdu, std::uint16_t key_option, Request& requ
     }
 }
 
-Response to_stored(const Reply& reply) {
+Response to_stored(const Reply& reply, bool in_transaction) {
     if (!is_response_code(reply.code) || reply.code == 200 || reply.code == 231) {
         throw std::logic_error("the handler returned the invalid CoAP code " + std::to_string(reply.code) +
                                "; write 204 for 2.04 Changed");
@@ -172,7 +172,7 @@ Response to_stored(const Reply& reply) {
     }
     if (option_bytes > max_option_bytes) throw std::length_error("the options of the reply exceed 512 bytes");
 
-    const Certainty certainty = certainty_of(reply);
+    const Certainty certainty = in_transaction && reply.code == 500 ? Certainty::not_executed : certainty_of(reply);
     if (certainty == Certainty::not_executed) throw WithReply<NotExecuted>(reply);
     if (certainty == Certainty::unknown) throw WithReply<OutcomeUnknown>(reply, OutcomeUnknown::Until::decided);
     return response;

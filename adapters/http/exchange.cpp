@@ -78,6 +78,11 @@ Response refusal(const Answer& answer, const Presentation& presentation) {
                             presentation);
 }
 
+/// A 500 must not commit half of its work, and a rollback is the evidence that a time-out lacks.
+bool is_undone_by_rollback(int status, Certainty certainty) {
+    return (status == 500 && certainty == Certainty::done) || (status == 408 && certainty == Certainty::unknown);
+}
+
 bool has_value(const Answer& answer) {
     return !answer.failure &&
            (answer.outcome == Outcome::fresh || answer.outcome == Outcome::replayed || answer.produced);
@@ -118,9 +123,7 @@ Response Exchange::State::keep(Response reply) {
     auto certainty = presentation->certainty ? presentation->certainty(seen) : certainty_with_retry_after(seen);
     const bool fails = seen.status >= 400 || find_header(seen.headers, base::returned_failure_header) != nullptr;
     const bool fails_in_transaction = is_atomic && fails && !stated_outcome(seen.headers);
-    // The rollback is the evidence that a time-out lacks.
-    if (fails_in_transaction && seen.status == 408 && certainty == Certainty::unknown)
-        certainty = Certainty::not_executed;
+    if (fails_in_transaction && is_undone_by_rollback(seen.status, certainty)) certainty = Certainty::not_executed;
     const bool rolls_back = fails_in_transaction && presentation->rolls_back_errors;
     // The text of a refusal cannot hold a NUL byte.
     const bool can_be_refusal = seen.status < 500 && !reply.tombstone && seen.body.find('\0') == std::string::npos;

@@ -2,6 +2,14 @@
 // Each macro selects a mistake that must give exactly one error.
 #include "nebis/nebis.hpp"
 
+#ifdef HTTP_HANDLER_WITHOUT_REPLY
+#include "nebis/http.hpp"
+
+void add_route(nebis::http::Server& server) {
+    server.post("/orders", {}, [](const nebis::Request&) {});
+}
+#endif
+
 #include <coroutine>
 #include <filesystem>
 #include <future>

@@ -224,6 +224,7 @@ class WithDatagrams(ServerTest):
 
     def test_an_atomic_handler_commits_with_its_record(self):
         self.assertEqual(self.device.post("atomic", "a", query=["throw=other"]).code, 500)
+        self.assertEqual(self.device.post("atomic", "half", query=["code=500"]).code, 500)
         self.assertEqual([self.device.post("atomic", key).payload for key in "bbc"], [b"1", b"1", b"2"])
 
     def test_a_partial_body_never_runs(self):

@@ -44,7 +44,7 @@ Reply act_atomically(const Request& request, sqlite3* transaction) {
     sqlite3_exec(transaction, "CREATE TABLE IF NOT EXISTS acts (n); INSERT INTO acts VALUES (1)", nullptr, nullptr,
                  nullptr);
     nebis::test::throw_named(query(request, "throw"));
-    return {204, std::to_string(sqlite3_last_insert_rowid(transaction))};
+    return {number(request, "code", 204), std::to_string(sqlite3_last_insert_rowid(transaction))};
 }
 
 std::string add_endpoint(coap_context_t* context, coap_proto_t protocol) {

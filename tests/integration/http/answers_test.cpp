@@ -459,6 +459,9 @@ TEST_P(HttpAtomic, order_and_record_are_one_transaction) {
                   sqlite3_exec(tx, "INSERT INTO orders (what) VALUES ('x')", nullptr, nullptr, nullptr);
                   if (request.body.empty()) throw Rejected("empty order");
                   if (request.body == "later" && runs++ == 0) return Reply{503, "later", {{"Retry-After", "1"}}};
+                  if (request.body == "saved") return Reply{500, "saved", {{"Idempotency-Outcome", "final"}}};
+                  if ((request.body == "500" || request.body == "408") && runs++ == 0)
+                      return Reply{std::stoi(request.body)};
                   return Reply{201, request.body + " by " + std::to_string(execution.attempt())};
               }));
     serve();
@@ -473,6 +476,17 @@ TEST_P(HttpAtomic, order_and_record_are_one_transaction) {
     // the lock is dropped a moment after the answer
     EXPECT_TRUE(eventually([&] { return post("r", "later").status == 201; }));
     EXPECT_EQ(count(), 2);
+    for (const std::string status : {"500", "408"}) {  // the same
+        const int before = count();
+        runs = 0;
+        EXPECT_EQ(post(status, status).status, std::stoi(status));
+        EXPECT_EQ(count(), before);
+        EXPECT_TRUE(eventually([&] { return post(status, status).status == 201; }));
+        EXPECT_EQ(count(), before + 1);
+    }
+    EXPECT_EQ(post("s", "saved").status, 500);  // the handler says that its work stands
+    EXPECT_TRUE(replayed(post("s", "saved")));
+    EXPECT_EQ(count(), 5);
 }
 
 TEST_P(HttpAtomic, another_mode_is_refused_when_the_route_is_added) {

@@ -18,6 +18,8 @@
 #include <boost/beast/http/write.hpp>
 #include <gtest/gtest.h>
 
+#include <sqlite3.h>
+
 #include <atomic>
 #include <thread>
 
@@ -183,6 +185,27 @@ TEST(HttpBeast, the_mode_follows_the_handler) {
     const beast::Protected orders(shop, {.operation = "createOrder", .key = header("Idempotency-Key")}, body);
     EXPECT_EQ(orders.operation().mode(), Mode::atomic);
     EXPECT_THROW(beast::Protected(shop, {.operation = "other", .mode = Mode::execute}, body), IdempotentException);
+}
+
+TEST(HttpBeast, a_500_rolls_an_atomic_handler_back) {
+    const test::TemporaryFolder folder;
+    const sqlite::Database db(sqlite::Options{.path = folder.file("shop.db"), .create_schema = true});
+    int runs = 0;
+    const auto body = sqlite::atomic(db, [&](const Request&, sqlite3* tx) {
+        sqlite3_exec(tx, "CREATE TABLE IF NOT EXISTS debits (n); INSERT INTO debits VALUES (1)", nullptr, nullptr,
+                     nullptr);
+        return Reply{++runs == 1 ? 500 : 201, std::to_string(sqlite3_last_insert_rowid(tx))};
+    });
+    const beast::Protected transfers(engine(sqlite::store(db)),
+                                     {.operation = "transfer", .key = header("Idempotency-Key")}, body);
+    const Request request = request_from("POST", "/", 11, {{"Host", "shop"}, {"Idempotency-Key", "k"}}, {}).value();
+    asio::thread_pool pool(1);
+    AsioExecutor handlers(pool.get_executor());
+    EXPECT_EQ(transfers.async_answer(request, handlers, asio::use_future).get().status, 500);
+    const Response retry = transfers.async_answer(request, handlers, asio::use_future).get();
+    EXPECT_EQ(retry.status, 201);
+    EXPECT_EQ(retry.body, "1");  // the first row is gone
+    pool.join();
 }
 
 TEST(HttpBeast, wrapped_callables_are_asio_operations) {

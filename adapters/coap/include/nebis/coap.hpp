@@ -40,7 +40,7 @@ struct Caller {
 };
 
 /// Classifies a reply. 4.01, 4.08, 4.29, and 5.03 with Max-Age, are `not_executed`. 5.02, 5.04, and 5.03 without
-/// Max-Age, are `unknown`. All others are `done` and are stored.
+/// Max-Age, are `unknown`. All others are `done` and are stored, but an `atomic` handler's 5.00 is rolled back.
 Certainty certainty_of(const Reply& reply) noexcept;
 
 /// The key is the value of the option `ServerOptions::key_option`.
@@ -68,17 +68,17 @@ struct ServerOptions {
 namespace detail {
 
 /// Throws `NotExecuted` or `OutcomeUnknown` if the reply's code says so.
-Response to_stored(const Reply& reply);
+Response to_stored(const Reply& reply, bool in_transaction = false);
 
-/// Calls `fn` with the `Execution` as its last argument, if it takes one.
+/// Calls `fn` with the `Execution` as its last argument, if it takes one. `args` is the transaction, if any.
 template <class Fn, class... Args>
 Response invoke_handler(Fn& fn, Execution& execution, const Request& request, Args&&... args) {
     if constexpr (std::is_invocable_r_v<Reply, Fn&, const Request&, Args..., Execution&>) {
-        return to_stored(fn(request, args..., execution));
+        return to_stored(fn(request, args..., execution), sizeof...(Args) > 0);
     } else {
         static_assert(std::is_invocable_r_v<Reply, Fn&, const Request&, Args...>,
                       "nebis: a CoAP handler is coap::Reply(const Request&[, transaction][, Execution&])");
-        return to_stored(fn(request, args...));
+        return to_stored(fn(request, args...), sizeof...(Args) > 0);
     }
 }
 

@@ -69,7 +69,7 @@ struct Presentation {
     /// Returns a number between −1 and 1, which varies `Retry-After` by up to 20 %. Empty: random.
     std::function<double()> jitter = {};
     /// An `atomic` handler that responds with 400 or more is rolled back, unless it sets `Idempotency-Outcome: final`.
-    /// A 4xx status is then stored as usual, and a 5xx status lets the key run again.
+    /// A 4xx status is then stored as usual, and a 5xx status lets the key run again. A 500 does so in any case.
     bool rolls_back_errors = false;
 };
 
@@ -194,6 +194,16 @@ Response to_response(Returned value) {
     }
 }
 
+template <class Fn, class... Args>
+Response call_handler(Fn& fn, Args&... args) {
+    if constexpr (std::is_void_v<std::invoke_result_t<Fn&, Args&...>>) {
+        static_assert(sizeof(Fn) == 0, "nebis: an HTTP handler must return nebis::http::Reply{status, body}");
+        return {};
+    } else {
+        return to_response(fn(args...));
+    }
+}
+
 template <class Fn>
 Handler handler_of(Fn fn) {
     if constexpr (std::same_as<Fn, Handler>) {
@@ -205,23 +215,23 @@ Handler handler_of(Fn fn) {
                                [body](const Request& request, void* opaque, Execution& execution) {
                                    Tx transaction = transaction_cast<Tx>(opaque);
                                    if constexpr (std::is_invocable_v<decltype(*body), const Request&, Tx, Execution&>) {
-                                       return to_response((*body)(request, transaction, execution));
+                                       return call_handler(*body, request, transaction, execution);
                                    } else {
                                        static_assert(std::is_invocable_v<decltype(*body), const Request&, Tx>,
                                                      "nebis: an atomic HTTP handler is called as (const Request&, Tx) "
                                                      "or (const Request&, Tx, Execution&)");
-                                       return to_response((*body)(request, transaction));
+                                       return call_handler(*body, request, transaction);
                                    }
                                });
     } else {
         auto body = std::make_shared<Fn>(std::move(fn));
         return Handler([body](const Request& request, Execution& execution) {
             if constexpr (std::is_invocable_v<Fn&, const Request&, Execution&>) {
-                return to_response((*body)(request, execution));
+                return call_handler(*body, request, execution);
             } else {
                 static_assert(std::is_invocable_v<Fn&, const Request&>,
                               "nebis: an HTTP handler is called as (const Request&) or (const Request&, Execution&)");
-                return to_response((*body)(request));
+                return call_handler(*body, request);
             }
         });
     }
