@@ -48,6 +48,8 @@ struct WebhookProvider {
     /// The provider sends an event to each of several URLs, never changes their queries, and signs the time. Without
     /// the time, a captured delivery could be sent again with another query for ever.
     bool query_selects_endpoint = false;
+    /// True if a 2xx response says that the event was refused. Null if the provider has no such form.
+    bool (*is_failure)(int status, std::string_view body) = nullptr;
 };
 
 std::span<const WebhookProvider> webhook_providers() noexcept;

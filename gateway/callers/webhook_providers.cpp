@@ -166,10 +166,20 @@ bool is_wechat_pay_success(int status, std::string_view body) {
     return !json || string_member(*json, "code") != "FAIL";
 }
 
+bool is_wechat_pay_failure(int status, std::string_view body) {
+    return status == 200 && !is_wechat_pay_success(status, body);
+}
+
 /// Accepts more spellings than Alipay does: a service that meant success must not get the notice again.
 bool is_alipay_success(int status, std::string_view body) {
     body = base::trim(body);
     return status / 100 == 2 && (base::equal_ignoring_case(body, "success") || body == R"("success")");
+}
+
+bool is_alipay_failure(int, std::string_view body) {
+    return std::ranges::any_of(
+        std::initializer_list<std::string_view>{"fail", "failure", R"("fail")", R"("failure")"},
+        [&](std::string_view word) { return base::equal_ignoring_case(base::trim(body), word); });
 }
 
 /// An event is rendered once for each endpoint's API version. Thin events have none.
@@ -204,9 +214,9 @@ constexpr auto all_webhook_providers = std::to_array<WebhookProvider>({
     {"standard-webhooks", WebhookKeys::standard, "#headers['webhook-id'] ?: #headers['svix-id']", one_week,
      std::chrono::hours(27), read_standard, is_2xx, nullptr, true},
     {"wechat-pay", WebhookKeys::rsa, "#request.id", one_week, std::chrono::hours(24), read_wechat_pay,
-     is_wechat_pay_success},
-    {"alipay", WebhookKeys::rsa, "#request.notify_id", one_week, std::chrono::hours(24), read_alipay,
-     is_alipay_success},
+     is_wechat_pay_success, nullptr, false, is_wechat_pay_failure},
+    {"alipay", WebhookKeys::rsa, "#request.notify_id", one_week, std::chrono::hours(24), read_alipay, is_alipay_success,
+     nullptr, false, is_alipay_failure},
     {"hmac", WebhookKeys::text, "", one_week, std::chrono::hours(0), read_generic, is_2xx},
     {"token", WebhookKeys::token, "", one_week, std::chrono::hours(0), read_token, is_2xx},
 });

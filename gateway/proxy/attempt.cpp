@@ -194,7 +194,11 @@ void EngineCall::respond(Answer answer) {
         answer.outcome = Outcome::replayed;
         answer.response.tombstone = true;
     }
-    if (route_.webhook) acknowledge_finished_event(answer, *route_.webhook);
+    if (route_.webhook) {
+        check_delivery_digests(answer, client_);
+        explain_missing_event_id(answer, client_);
+        acknowledge_finished_event(answer, *route_.webhook);
+    }
     present(std::move(answer));
 }
 
@@ -203,7 +207,6 @@ void EngineCall::present(Answer answer) {
     const bool replays = outcome == Outcome::replayed && !answer.response.tombstone && !answer.rejected;
     const bool is_problem = !replays && !(relay_ && outcome == Outcome::fresh) && !answer.produced;
     if (answer.request_id.empty()) answer.request_id = http::random_request_id();
-    if (route_.webhook) check_delivery_digests(answer, client_);
     std::vector<Header> cookies;
     if (replays && route_.replays_cookies)
         cookies = renamed_headers(answer.response.headers, http::stored_cookie_header, "Set-Cookie");
@@ -213,7 +216,9 @@ void EngineCall::present(Answer answer) {
         decode_if_not_accepted(response, client_.request);
     if (replays && !client_.cors()) repeat_service_cors(response, client_);
     const bool is_undecided = outcome == Outcome::outcome_unknown && (route_.webhook || route_.receipts);
-    if (is_problem && (is_undecided || (route_.webhook && response.status == 429))) invite_retry(response);
+    // The sender must keep such an event until the key rule is corrected.
+    const bool postpones_event = route_.webhook && (response.status == 429 || outcome == Outcome::mismatch);
+    if (is_problem && (is_undecided || postpones_event)) invite_retry(response);
     if (is_problem) client_.note_reason(response);
     if (route_.stripe && is_problem) to_stripe_error(response);
     if (route_.dtm && is_problem) to_dtm_answer(response);

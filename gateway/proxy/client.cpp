@@ -34,6 +34,7 @@ void Client::reset() noexcept {
     socket.shrink();
     route = nullptr;
     auth_cookies.clear();
+    content_digest.clear();
     setup.reset();
     keep_alive = forwarded = answered = is_unenforced = has_receipt = false;
     status = 0;

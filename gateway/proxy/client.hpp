@@ -67,6 +67,7 @@ public:
     bool has_receipt = false;          ///< it was sent with one, so a retry can learn its outcome
     bool is_unenforced = false;        ///< the engine only counts the request
     std::vector<Header> auth_cookies;  ///< from `forward-auth`, for the response
+    std::string content_digest;        ///< of a webhook delivery that is compared; see deliveries.hpp
 
     // For the access log.
     int status = 0;

@@ -25,7 +25,7 @@ std::string Shared::metrics(const Setup& setup) const {
     constexpr std::array kinds{"unreachable", "broken", "broken_reused", "timeout"};
     for (std::size_t i = 0; i < kinds.size(); ++i) sample(upstream_failures[i], "kind", kinds[i]);
     family("differing_deliveries_total", "counter",
-           "Webhook deliveries that got the replay of one that they differ from.");
+           "Webhook deliveries that have the key of an earlier one, but differ from it.");
     sample(differing_deliveries);
     const auto of = [](const Route& route, const char* label) { return "operation=\"" + route.name + "\"," + label; };
     family("receipts_total", "counter", "What receipts have decided, and why they could not.");

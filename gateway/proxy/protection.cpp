@@ -3,6 +3,7 @@
 
 #include "base/digest.hpp"
 #include "base/input/substring.hpp"
+#include "base/rules/route_rules.hpp"
 #include "headers.hpp"
 #include "identify/request_forms.hpp"
 #include "proxy/attempt.hpp"
@@ -194,6 +195,12 @@ std::function<bool()> handshake_job(const Client& client, Request request) {
     return [engine = *client.setup->engine, operation = client.route->operation, request = std::move(request)] {
         const auto id = engine.trace_id(operation, request);
         return id ? id->empty() : id.error().code() == "key-missing";
+    };
+}
+
+std::function<std::string()> content_job(const Client& client, Request request) {
+    return [operation = client.route->operation, request = std::move(request)] {
+        return base::content_digest(operation, request);
     };
 }
 
@@ -393,6 +400,11 @@ Task<bool> Protection::examine_mismatch(EngineCall& call, std::optional<Answer>&
 }
 
 Task<bool> Protection::ask_engine() {
+    if (route_.compares_deliveries) {
+        auto job = client_.run_blocking(content_job(client_, request_), client_.worker.shared.hashing.get());
+        const std::optional<std::string> digest = co_await job;
+        client_.content_digest = digest.value_or(std::string());
+    }
     EngineCall call(client_, caller_);
     std::optional<Answer> answer = co_await first_answer(call);
     if (answer && answer->outcome == Outcome::mismatch) {

@@ -92,23 +92,22 @@ std::function<Certainty(const http::Reply&)> read_statuses(const Section& sectio
     if (route.asks_resolver && !listed.contains(5)) listed.emplace(500, Certainty::unknown);
     // For dtm, 409 is a final failure whatever its headers are.
     const auto by_status = route.dtm ? http::certainty_of : http::certainty_with_retry_after;
-    return
-        [listed, dtm = route.dtm, stripe = route.stripe, webhook = route.webhook, by_status](const http::Reply& reply) {
-            if (const auto stated = http::stated_outcome(reply.headers)) return *stated;
-            if (reply.status >= 400 && http::find_header(reply.headers, http::unfinished_header) != nullptr)
-                return Certainty::not_executed;
-            auto found = listed.find(reply.status);
-            if (found == listed.end()) found = listed.find(reply.status / 100);
-            if (found != listed.end()) return found->second;
-            if ((webhook || dtm) && may_follow_effect(reply)) return Certainty::unknown;
-            if (webhook) return webhook_certainty(*webhook, reply);
-            if (stripe && asks_stripe_client_to_retry(reply))
-                return by_status({reply.status, {}, {{"Retry-After", "1"}}});
-            const Certainty certainty = by_status(reply);
-            if (!dtm || certainty != Certainty::done || reply.status == 200 || reply.status == 409) return certainty;
-            // dtm repeats a call until it gets 200 or 409, so it must not get a replay of another status.
-            return reply.status >= 300 && reply.status < 500 ? Certainty::not_executed : Certainty::unknown;
-        };
+    return [listed, dtm = route.dtm, stripe = route.stripe, webhook = route.webhook, by_status,
+            has_receipts = section.has_section("receipts")](const http::Reply& reply) {
+        if (const auto stated = http::stated_outcome(reply.headers)) return *stated;
+        if (reply.status >= 400 && http::find_header(reply.headers, http::unfinished_header) != nullptr)
+            return Certainty::not_executed;
+        auto found = listed.find(reply.status);
+        if (found == listed.end()) found = listed.find(reply.status / 100);
+        if (found != listed.end()) return found->second;
+        if ((webhook || dtm) && may_follow_effect(reply)) return Certainty::unknown;
+        if (webhook) return webhook_certainty(*webhook, reply, has_receipts);
+        if (stripe && asks_stripe_client_to_retry(reply)) return by_status({reply.status, {}, {{"Retry-After", "1"}}});
+        const Certainty certainty = by_status(reply);
+        if (!dtm || certainty != Certainty::done || reply.status == 200 || reply.status == 409) return certainty;
+        // dtm repeats a call until it gets 200 or 409, so it must not get a replay of another status.
+        return reply.status >= 300 && reply.status < 500 ? Certainty::not_executed : Certainty::unknown;
+    };
 }
 
 std::shared_ptr<const http::Presentation> route_presentation(const Section& section, const Route& route) {
@@ -149,9 +148,11 @@ void choose_key(const Section& section, const OperationKeys& keys, Route& route,
     if (route.webhook) {
         // The named providers put an id into every delivery.
         const bool knows_id = !route.webhook->event_id.empty();
-        route.policy.key_required = knows_id;
+        route.policy.key_required = true;
         route.compares_deliveries =
             !knows_id || std::ranges::any_of(sources, [&](const char* key) { return keys.written_for_route(key); });
+        route.refuses_other_deliveries = !knows_id && !keys.written_for_route("compare");
+        route.has_noise = keys.written("noise");
         route.passes_handshakes = keys.text("key-required") == "false";
         if (knows_id)
             route.policy.key = std::string(route.webhook->event_id);

@@ -71,8 +71,10 @@ struct Route {
     bool stripe = false;
     bool dtm = false;
     const callers::WebhookProvider* webhook = nullptr;
-    bool passes_handshakes = false;    ///< a verified delivery without an event id is only forwarded
-    bool compares_deliveries = false;  ///< a webhook's key rule is the user's, so it may give two events one key
+    bool passes_handshakes = false;         ///< a verified delivery without an event id is only forwarded
+    bool compares_deliveries = false;       ///< a webhook's key rule is the user's, so it may give two events one key
+    bool refuses_other_deliveries = false;  ///< one that differs is not only logged
+    bool has_noise = false;
     bool replays_cookies = false;
     AcceptEncoding accept_encoding = AcceptEncoding::identity;
     /// Whether the log has said that a request had no recognized credential.

@@ -48,13 +48,16 @@ void read_webhook(const Section& section, Route& route) {
     route.webhook = &*provider;
 }
 
-Certainty webhook_certainty(const callers::WebhookProvider& provider, const http::Reply& reply) {
+Certainty webhook_certainty(const callers::WebhookProvider& provider, const http::Reply& reply, bool has_receipts) {
     // These come from a proxy that does not know whether the service finished.
     if (reply.status == 502 || reply.status == 504) return Certainty::unknown;
     // Some services compress although they were asked not to.
     const auto decoded = identify::decoded_body({.body = reply.body, .headers = reply.headers}, 64 * 1024);
-    return provider.is_success(reply.status, decoded ? *decoded : reply.body) ? Certainty::done
-                                                                              : Certainty::not_executed;
+    const std::string_view body = decoded ? *decoded : reply.body;
+    if (provider.is_success(reply.status, body)) return Certainty::done;
+    const bool is_refusal = reply.status >= 300 || (provider.is_failure && provider.is_failure(reply.status, body));
+    // A handler that only lacks the provider's word for success may have booked the event. A receipt tells.
+    return is_refusal || has_receipts ? Certainty::not_executed : Certainty::unknown;
 }
 
 }  // namespace nebis::gateway

@@ -9,6 +9,6 @@ namespace nebis::gateway {
 void read_webhook(const Section& section, Route& route);
 
 /// Only the provider's form of success is final. Any other response of the service asks for a redelivery.
-Certainty webhook_certainty(const callers::WebhookProvider& provider, const http::Reply& reply);
+Certainty webhook_certainty(const callers::WebhookProvider& provider, const http::Reply& reply, bool has_receipts);
 
 }  // namespace nebis::gateway

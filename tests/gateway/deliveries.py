@@ -36,7 +36,7 @@ class WebhookTest(GatewayTest):
         webhooks["alipay"] = {"secret": "".join(self.signer.public.read_text().splitlines()[1:-1])}
         webhooks["hmac"] |= {"header": "X-Signature", "algorithm": "sha512", "signed_text": "v0:{X-Time}:{body}"}
         routes = {name: {"paths": f"/{name}/**", "webhook": {"provider": name, **webhooks[name]}} for name in PROVIDERS}
-        routes["hmac"]["key_expression"] = "#request.id"
+        routes["hmac"] |= {"key_expression": "#request.id", "noise": ["/sent"]}
         self.start(routes=routes, **settings)
         self.answer(200, b"success")
 

@@ -192,9 +192,15 @@ class Writes(ReceiptTest):
         self.assert_retry(201, 429, {"Idempotency-Outcome": "not-executed"})
         self.assert_retry(201, 429, {}, "rolled-back")
         self.assert_retry(201, 408, {"Nebis-Receipt-Writes": "none"})
-        self.assert_retry(201, 408, {}, "rolled-back")
         self.assert_retry(429, 429, {"Nebis-Receipt-Writes": "some"})
         self.assert_retry(429, 429, {"Idempotency-Outcome": "final"})
+
+    def test_time_out_frees_the_key_only_after_its_attempt_is_closed(self) -> None:
+        self.start_shop()
+        self.shop.mishap(None, 408, BODY, word("unopened"))
+        self.assertEqual(self.post().status, 408)
+        self.assertEqual(self.shop.closes, [self.shop.last_id])
+        self.assert_fresh(self.post())
 
     def test_middleware_that_does_not_report_writes_is_named(self) -> None:
         self.shop.reports_writes = False

@@ -191,15 +191,19 @@ class OtherSenders(WebhookTest):
             return self.deliver("events", (body.encode(), {"X-Slack-Request-Timestamp": "7",
                                                            "X-Slack-Signature": signature}))
 
-        self.start_sender(slack, key_expression="#request.event_id")
+        self.start_sender(slack, key_expression="#request.event_id", key_required=False)
         self.assert_problem(send('{"challenge":"c1"}', "forged"), 401, "unauthenticated")
         for _ in range(2):
             self.assert_fresh(send('{"challenge":"c1"}'))
         eventually(lambda: "without an event id" in self.gateway.log(), "the log")
         self.assert_replay(*reversed([send('{"event_id":"e1"}') for _ in range(2)]))
         self.gateway.stop()
-        self.start_sender(slack, key_expression="#request.event_id", key_required=True)
-        self.assert_problem(send('{"challenge":"c1"}'), 400, "key-missing")
+        self.start_sender(slack, key_expression="#request.event_id")
+        refused = send('{"eventId":"e2"}')
+        self.assert_problem(refused, 400, "key-missing")
+        self.assertIn("key-required: false", refused.json()["detail"])
+        self.assert_logged("key-required: false")
+        self.assert_runs(3)
 
     def test_a_signature_header_with_parts(self):
         body = '{"id":"e1"}'
@@ -212,8 +216,31 @@ class OtherSenders(WebhookTest):
             wrong = right.replace("=7", "=8", 1)
             self.assertEqual(self.deliver("events", (body.encode(), {"Signature": wrong})).status, 401)
 
-    def test_a_key_that_is_too_wide_is_logged_and_counted(self):
-        self.start_sender({"provider": "hmac", "header": "Signature"}, key_expression="#request.record")
+    def send_event(self, query="", **fields):
+        return self.settled(None, json.dumps({"record": 7, **fields}).encode(), {"Authorization": SECRET},
+                            target="/events" + query)
+
+    def test_another_event_with_the_same_key_is_not_acknowledged(self):
+        self.start_sender({"provider": "token"}, key_expression="#request.record", noise=["/sent"])
+        self.answer(404)
+        self.assert_fresh(self.send_event(state="draft"), 404)
+        self.answer(200, b"booked")
+        first = self.assert_fresh(self.send_event(state="open", sent=1), 200)
+        self.assert_replay(self.send_event("?sent=2", sent=2, state="open"), first)
+        for other in self.send_event(state="paid"), self.send_event("?for=mail", state="open", sent=1):
+            self.assert_problem(other, 503, "mismatch")
+            self.assertIn("`noise`", other.json()["detail"])
+        self.assertEqual(self.gateway.metric("nebis_gateway_differing_deliveries_total"), 2)
+        self.assert_runs(2)
+
+    def test_a_held_event_is_not_compared(self):
+        self.start_sender({"provider": "token"}, key_expression="#request.record", on_unknown="retry")
+        for attempt, status in enumerate((500, 200)):
+            self.answer(status)
+            self.assert_fresh(self.send_event(attempt=attempt), status)
+
+    def test_with_compare_key_another_delivery_is_logged_and_counted(self):
+        self.start_sender({"provider": "hmac", "header": "Signature"}, key_expression="#request.record", compare="key")
 
         def send(state, query=""):
             body = json.dumps({"record": 7, "state": state})

@@ -65,6 +65,16 @@ class Webhooks(WebhookTest):
             first = self.assert_fresh(self.deliver(name, delivery), success[0])
             self.assert_replay(self.deliver(name, delivery), first)
 
+    def test_neither_success_nor_failure_is_held(self) -> None:
+        self.start_providers()
+        for event, (name, status, body) in enumerate([("alipay", 200, b""), ("alipay", 200, b"ok"),
+                                                      ("wechat-pay", 201, b"")]):
+            self.answer(status, body)
+            delivery = self.signed(name, f"e{event}")
+            self.assert_fresh(self.deliver(name, delivery), status)
+            self.assert_problem(self.deliver(name, delivery), 503, "outcome-unknown")
+        self.assert_runs(3)
+
     def test_lost_response_is_not_guessed(self) -> None:
         self.start_providers()
         for event, handler in (("e1", lambda connection, _: connection.reset()),

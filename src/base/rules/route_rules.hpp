@@ -20,6 +20,9 @@ inline constexpr std::string_view returned_failure_header = "Nebis-Returned-Fail
 /// True if neither the operation nor the request names a key, so that the request's content is used.
 bool falls_back_to_content(const Operation& operation, const Request& request);
 
+/// The digest of the request's canonical form without its noise, whatever `compare` says. Empty for an invalid body.
+std::string content_digest(const Operation& operation, const Request& request);
+
 /// True if no key is named in the operation's settings.
 bool names_no_key(const Operation& operation);
 /// True if a route with this policy would replay a double click without a key, and nothing sets `duplicate-handler`.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/rules/route_rules.hpp"
 
+#include "base/digest.hpp"
 #include "identify/visitor.hpp"
 #include "nebis/engine.hpp"
 #include "payload/step_journal.hpp"
@@ -22,6 +23,11 @@ bool falls_back_to_content(const Operation& operation, const Request& request) {
     if (!names_no_key(operation)) return false;
     const auto identity = identify::Identification(state.identifier, request).key();
     return identity && identity->source == KeyRule::Kind::all_parameters;
+}
+
+std::string content_digest(const Operation& operation, const Request& request) {
+    const auto hash = operation.state()->identifier.hash(request, identify::current_scheme);
+    return hash ? to_hex(hash->digest) : std::string();
 }
 
 bool is_unexplained(const Operation& operation, const std::exception_ptr& failure) {
