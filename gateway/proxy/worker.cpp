@@ -95,10 +95,10 @@ bool answer_as_last_hop(Client& client) {
     return true;
 }
 
-/// A route that takes only requests with a key is left out, because it makes no request ambiguous.
+/// The fallback is left out, because it makes no request ambiguous.
 bool enforces_any_route(const Setup& setup) {
     return std::ranges::any_of(setup.routes, [](const Route& route) {
-        if (route.keyed_methods == route.methods) return false;
+        if (route.is_fallback) return false;
         return route.protects && route.enabled && !route.observes && route.enforce_percent > 0;
     });
 }

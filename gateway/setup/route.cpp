@@ -331,6 +331,7 @@ Route read_route(const Section& gateway, const std::string& name, RouteParts& pa
     const Section section = gateway.below("routes." + name);
     Route route;
     route.name = name;
+    route.is_fallback = kind == RouteKind::fallback;
     read_matching(section, route);
     const auto upstream = parts.upstreams.find(section.text("upstream"));
     if (upstream == parts.upstreams.end())

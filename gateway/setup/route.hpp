@@ -51,6 +51,7 @@ struct Route {
     std::shared_ptr<const Upstream> upstream;
     std::chrono::milliseconds timeout{};
     bool protects = false;
+    bool is_fallback = false;  ///< see `RouteKind`
 
     // The rest is set only if `protects` is.
     Policy policy;

@@ -115,6 +115,8 @@ detail::Routing routing_of(const Setup& setup, const Setup* replaced) {
     routing.default_routes = implicit_route_text;
     routing.installation = installation_of(setup);
     for (const Route& route : setup.routes) routing.served_by[route.name] = upstream_text(setup, *route.upstream);
+    for (const Route& route : setup.routes)
+        if (route.is_fallback) routing.fallback = route.name;
     routing.moves_since = [&setup](std::string_view earlier) { return find_moves(earlier, setup); };
     return routing;
 }

@@ -75,6 +75,13 @@ class Routes(ChangeTest):
         self.assertTrue(self.gateway.reload())
         self.assert_logged("some requests of this route are no longer protected")
 
+    def test_the_default_route_takes_the_requests_of_a_removed_one(self):
+        self.restart(store="sqlite", routes={"pay": bound("/orders"), "ship": bound("/ship")})
+        second = self.assert_fresh(self.post("new"))
+        self.restart(store="sqlite", routes={"ship": bound("/ship")})
+        self.assert_replay(self.post("new"), second)
+        self.assert_old_records_answer()
+
     def test_another_instance_learns_of_the_move_from_the_store(self):
         routes = {"pay": bound("/orders")}
         self.configure(store="sqlite", routes=routes)
@@ -166,6 +173,12 @@ class Routes(ChangeTest):
 
 
 class Unused(ChangeTest):
+    def test_removing_a_route_with_another_key_rule_draws_a_warning(self):
+        self.start(store="sqlite", routes={"pay": route("/orders"), "ship": route("/ship")})
+        self.assert_fresh(self.post())
+        self.restart(store="sqlite", routes={"ship": route("/ship")})
+        self.assert_logged("now takes requests of the route 'pay'")
+
     def test_a_change_that_hides_no_record_needs_no_acceptance(self):
         self.start(store="sqlite")
         self.configure(store="sqlite", routes={"pay": route("/orders")})

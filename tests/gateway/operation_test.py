@@ -115,7 +115,7 @@ class Reloading(GatewayTest):
         self.start(routes={"orders": route()})
         gate = self.hold()
         connection = self.begin()
-        self.assertTrue(self.change(routes={"pay": route("/pay"), "default": {"protect": False}}))
+        self.assertTrue(self.change(routes={"pay": route("/pay")}))
         self.assertTrue(self.change(routes={"orders": route(wait_millis=77)}))
         self.assert_problem(self.post(), 409, "in-progress")
         gate.set()

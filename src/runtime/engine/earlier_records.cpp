@@ -228,6 +228,11 @@ Result<void> EarlierRecords::follow_moves() {
         const auto live = has_live_records(**location);
         if (!live && is_own_table(**location)) return live.error();
         if (live && !*live) continue;
+        if (in_.arrival.is_fallback) {
+            warnings_.push_back("it now takes requests of the route '" + source.operation +
+                                "', which had another key rule or table, so the retries of earlier ones run again");
+            continue;
+        }
         if (auto accepted = refuse_unless_accepted(**location); !accepted) return accepted;
     }
     return {};
