@@ -79,7 +79,7 @@ class Chart(AdminTest):
         self.assertIn("/run/secrets/nebis/webhook", settings)
         pod = self.objects(r"settings.gateway.credential-secret=$\{DIGESTS}", "env[0].name=DIGESTS",
                            "env[0].valueFrom.secretKeyRef.key=digests")["Deployment"]["spec"]["template"]["spec"]
-        self.assertEqual([one["env"][0]["name"] for one in pod["initContainers"] if "env" in one], ["DIGESTS"] * 2)
+        self.assertEqual(pod["containers"][0]["env"][0]["name"], "DIGESTS")
 
     def test_the_rendered_pod_protects_its_service(self):
         objects = self.objects(f"store.url=postgres://nebis@{os.environ['NEBIS_TEST_POSTGRES']}/nebis",
