@@ -20,13 +20,19 @@ namespace pb = google::protobuf;
 struct NoisePlace {
     const identify::NoiseFilter* filter;
     identify::NoiseFilter::Step step;
+    ClientTime client_time;
     std::size_t depth = 0;
 
     NoisePlace member(std::string_view name) const {
-        return {filter, filter->member(step.inside, depth, name), depth + 1};
+        return {filter, filter->member(step.inside, depth, name), client_time, depth + 1};
     }
     NoisePlace element(std::size_t index) const {
-        return {filter, filter->element(step.inside, depth, index), depth + 1};
+        return {filter, filter->element(step.inside, depth, index), client_time, depth + 1};
+    }
+    NoisePlace field(const pb::FieldDescriptor& field) const {
+        if (client_time == ClientTime::is_noise && field.name() == client_time_field)
+            if (const NoisePlace in_json = member("clientRequestTime"); in_json.step.noise) return in_json;
+        return member(field.is_extension() ? '[' + field.full_name() + ']' : field.name());
     }
 };
 
@@ -79,7 +85,7 @@ private:
 
     /// Leaves scalars in the message, and moves messages to `nested_`.
     void visit(const pb::FieldDescriptor* field) {
-        const NoisePlace place = place_.member(field->is_extension() ? '[' + field->full_name() + ']' : field->name());
+        const NoisePlace place = place_.field(*field);
         if (place.step.noise) return reflection_.ClearField(&message_, field);
         if (field->cpp_type() != pb::FieldDescriptor::CPPTYPE_MESSAGE) {
             if (field->is_repeated() && place.step.inside != 0) remove_noisy_elements(field, place);
@@ -160,9 +166,10 @@ std::shared_ptr<pb::Message> copy_of(const pb::Message& message) {
 
 }  // namespace
 
-std::function<std::string(const identify::NoiseFilter&)> canonical_encoder(const pb::Message& message) {
-    return [original = copy_of(message)](const identify::NoiseFilter& noise) {
-        return CanonicalEncoder(*copy_of(*original), {&noise, {noise.root()}}, 0).encode();
+std::function<std::string(const identify::NoiseFilter&)> canonical_encoder(const pb::Message& message,
+                                                                           ClientTime client_time) {
+    return [original = copy_of(message), client_time](const identify::NoiseFilter& noise) {
+        return CanonicalEncoder(*copy_of(*original), {&noise, {noise.root()}, client_time}, 0).encode();
     };
 }
 

@@ -120,12 +120,16 @@ Handler handler_for(const Body& body, const std::shared_ptr<Exchange>& exchange)
 
 Request request_of(const MethodState& method, const Message& message) {
     auto forms = std::make_shared<identify::RequestForms>();
-    forms->binary_body = canonical_encoder(message);
+    std::string json = nebis::detail::protobuf::fields_as_json(message);
+    forms->binary_body = canonical_encoder(message, ClientTime::is_noise);
+    if (json.find(client_time_field) != std::string::npos)
+        forms->earlier = std::make_shared<const identify::RequestForms::Earlier>(identify::RequestForms::Earlier{
+            .body = json, .binary_body = canonical_encoder(message, ClientTime::counts)});
     forms->sent_bytes = message.ByteSizeLong();
     return {.method = "POST",
             .path = method.path,
             .content_type = "application/json",
-            .body = nebis::detail::protobuf::fields_as_json(message),
+            .body = std::move(json),
             .forms = std::move(forms)};
 }
 

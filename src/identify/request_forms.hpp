@@ -58,6 +58,7 @@ struct RequestForms {
         std::string body;
         std::optional<Request> received = {};     ///< the release before that one hashed `body`
         std::optional<Header> previous_key = {};  ///< of the release before that one
+        std::function<std::string(const NoiseFilter&)> binary_body = {};
     };
 
     std::optional<Proxied> proxied = {};
@@ -142,6 +143,7 @@ inline Request with_earlier_forms(Request request) {
         forms->received = earlier->received;
         forms->received_is_new = earlier->received.has_value();
         forms->previous_key = earlier->previous_key;
+        forms->binary_body = earlier->binary_body;
     }
     request.forms = std::move(forms);
     return request;

@@ -3,7 +3,7 @@ nebis_protobuf(grpc_test_server bank.proto)
 
 # The same server, from before some fields were added to its request.
 file(READ bank.proto older_schema)
-string(REGEX REPLACE "  [^\n]* (cents|signature|split|refund) = [0-9]+;\n" "" older_schema "${older_schema}")
+string(REGEX REPLACE "  [^\n]* (cents|signature|split|refund|client_request_time) = [0-9]+;\n" "" older_schema "${older_schema}")
 file(CONFIGURE OUTPUT older/bank.proto CONTENT "${older_schema}" @ONLY)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS bank.proto)
 nebis_program(grpc_older_server SOURCES server.cpp LINK Nebis::grpc Nebis::starter)

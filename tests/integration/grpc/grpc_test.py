@@ -299,12 +299,37 @@ class Cases:
         self.assert_replay(call(2), first)
         self.assert_problem(call(1, rate=2), StatusCode.INVALID_ARGUMENT, "mismatch")
 
-    def test_records_of_hash_scheme_3_still_answer(self):
-        with contextlib.closing(sqlite3.connect(self.folder / "scheme-3.db")) as database:
+    def test_the_time_of_the_client_is_noise(self):
+        for key in (self.key, False):
+            first = self.call(method="PayByContent", key=key, order_id=self.key, client_request_time=1)
+            self.assert_replay(self.call(method="PayByContent", key=key, order_id=self.key, client_request_time=2),
+                               first)
+
+    def old_store(self, name):
+        """Returns the settings of a store that release 0.8.0 has used."""
+        with contextlib.closing(sqlite3.connect(self.folder / name)) as database:
             database.execute("PRAGMA journal_mode = WAL")
             database.executescript(Path(__file__).with_name("scheme_3.sql").read_text() +
                                    "UPDATE idempotent_record SET expire_time = (unixepoch() + 3600) * 1000")
-        upgraded = self.own_server("datasources.primary.driver=sqlite", "datasources.primary.path=scheme-3.db")[2]
+        return "datasources.primary.driver=sqlite", f"datasources.primary.path={name}"
+
+    def test_a_server_that_hashes_the_time_of_the_client_shares_its_records(self):
+        store = self.old_store("client-time.db")
+        # It does not know the field, so it gives the message the key and the hash that release 0.8.0 does.
+        with unittest.mock.patch.dict(os.environ, SERVER=os.environ["OLDER_SERVER"]):
+            older = self.own_server(*store)[2]
+        newer = self.own_server(*store)[2]
+        payment = Payment(order_id=self.key, client_request_time=1)
+        for key in (self.key, False):
+            first = self.call(payment, method="PayByContent", key=key, on=older)
+            self.assert_replay(self.call(payment, method="PayByContent", key=key, on=newer), first)
+        payment.cents = 2
+        self.assertEqual(self.call(payment, method="PayByContent", key=False, on=newer).code, StatusCode.OK)
+        self.assert_problem(self.call(payment, method="PayByContent", key=False, on=older), StatusCode.UNAVAILABLE,
+                            "unavailable")
+
+    def test_records_of_hash_scheme_3_still_answer(self):
+        upgraded = self.own_server(*self.old_store("scheme-3.db"))[2]
         for key, text in (("scheme-3", "run 26675.1"), (False, "run 26675.2")):
             first = Ending(StatusCode.OK, text, {"x-receipt": text, "proof-bin": b"\0\xff"})
             self.assert_replay(self.call(method="PayByContent", key=key, order_id="scheme-3", on=upgraded), first)
