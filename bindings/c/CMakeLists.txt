@@ -3,7 +3,7 @@ if(TARGET Nebis::redis)
 endif()
 nebis_library(nebis_c_objects OBJECT
     async_calls.cpp queued_call.cpp calls.cpp engine.cpp errors.cpp inputs.cpp locations.cpp lock_check.cpp outputs.cpp
-    atomic_call.cpp operators.cpp steps.cpp step_transaction.cpp write_marks.cpp
+    atomic_call.cpp operators.cpp renames.cpp steps.cpp step_transaction.cpp write_marks.cpp
     logins.cpp own_transaction.cpp policy.cpp ready_queue.cpp records.cpp repeats.cpp resolver.cpp rules.cpp blocking_call.cpp
     host/hosts.cpp host/sql_host.cpp ${redis_host}
     consumers/consumer.cpp consumers/delivery.cpp consumers/failures.cpp consumers/functions.cpp consumers/messages.cpp)

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // The C functions that tell a repeat from a new request without claiming its key, and the one that clears records.
+#include "admin/consumers/unfinished.hpp"
 #include "base/rules/route_rules.hpp"
 #include "call_handle.hpp"
 #include "errors.hpp"
 #include "handles.hpp"
 #include "inputs.hpp"
+#include "nebis/operators.h"
 #include "runtime/call/delivery.hpp"
 #include "runtime/call/senders.hpp"
 #include "runtime/engine/core.hpp"
@@ -18,6 +20,15 @@ bool answers_request(const runtime::OperationState& operation, const Record& rec
         return false;
     const auto hash = operation.identifier.hash(request, record.request_hash.scheme);
     return hash && *hash == record.request_hash;
+}
+
+bool is_too_early_for_retry(const nebis_operation& operation, const Record& record) {
+    constexpr std::chrono::milliseconds longest_pause = std::chrono::minutes(5);
+    const auto mark = admin::step_mark_of(record);
+    if (!mark) return record.status == RecordStatus::unknown && !admin::has_steps(operation.operation);
+    if (admin::is_step_settled(operation.open->engine, operation.operation, record).value()) return false;
+    const StoreMillis pause = std::min<StoreMillis>(record.update_time - record.create_time, longest_pause.count());
+    return mark->kind == admin::StepMark::Kind::held || record.now < record.update_time + pause;
 }
 
 OwnedCall replay_prepared(const nebis_operation& operation, const Request& request) {
@@ -75,6 +86,19 @@ nebis_status nebis_is_repeat(nebis_operation* operation, const nebis_request* re
         const nebis::Request asked = api::request_of(*operation, known);
         const auto record = operation->open->engine.inspect(operation->operation, asked).value();
         *repeat = static_cast<int>(record && api::answers_request(*operation->operation.state(), *record, asked));
+        return NEBIS_OK;
+    });
+}
+
+nebis_status nebis_is_held(nebis_operation* operation, const nebis_request* request, int* held) {
+    if (!operation || !request || !held) return api::misuse("nebis_is_held: an argument is null");
+    *held = 0;
+    return api::guarded([&] {
+        nebis_request known{};
+        if (const nebis_status status = api::read_input("nebis_is_held", request, known)) return status;
+        const nebis::Request asked = api::request_of(*operation, known);
+        const auto record = operation->open->engine.inspect(operation->operation, asked).value();
+        *held = static_cast<int>(record && api::is_too_early_for_retry(*operation, *record));
         return NEBIS_OK;
     });
 }

@@ -84,19 +84,6 @@ JNIEXPORT jboolean Java_io_nebis_jni_Native_reviewCopy(JNIEnv* env, jclass, jlon
     });
 }
 
-JNIEXPORT jboolean Java_io_nebis_jni_Native_isUnknown(JNIEnv* env, jclass, jlong operation, jbyteArray packed) {
-    return guarded(env, [&]() -> jboolean {
-        Reader in(env, packed);
-        ReceivedForms received{};
-        const nebis_request request = read_request(in, received);
-        const nebis_record* record = nullptr;
-        check(env, nebis_inspect(from_handle<nebis_operation>(operation), &request, &record));
-        const bool unknown = record != nullptr && record->status == NEBIS_RECORD_UNKNOWN;
-        nebis_free_record(record);
-        return unknown ? JNI_TRUE : JNI_FALSE;
-    });
-}
-
 JNIEXPORT jlong Java_io_nebis_jni_Native_admit(JNIEnv* env, jclass, jlong consumer, jbyteArray packed) {
     return guarded(env, [&] {
         Reader in(env, packed);

@@ -68,6 +68,35 @@ JNIEXPORT jlong Java_io_nebis_jni_Native_declareValues(JNIEnv* env, jclass, jlon
     });
 }
 
+JNIEXPORT jboolean Java_io_nebis_jni_Native_isHeld(JNIEnv* env, jclass, jlong operation, jbyteArray packed) {
+    return guarded(env, [&]() -> jboolean {
+        Reader in(env, packed);
+        ReceivedForms received{};
+        const nebis_request request = read_request(in, received);
+        int held = 0;
+        check(env, nebis_is_held(from_handle<nebis_operation>(operation), &request, &held));
+        return held != 0 ? JNI_TRUE : JNI_FALSE;
+    });
+}
+
+JNIEXPORT jbyteArray Java_io_nebis_jni_Native_listSources(JNIEnv* env, jclass, jlong engine) {
+    return returned_text(env, [&](char** text) { return nebis_list_sources(from_handle<nebis_engine>(engine), text); });
+}
+
+JNIEXPORT void Java_io_nebis_jni_Native_noteSources(JNIEnv* env, jclass, jlong engine, jbyteArray packed) {
+    guarded(env, [&] {
+        Reader in(env, packed);
+        check(env, nebis_note_sources(from_handle<nebis_engine>(engine), in.names()));
+    });
+}
+
+JNIEXPORT void Java_io_nebis_jni_Native_checkRenamed(JNIEnv* env, jclass, jlong operation, jbyteArray packed) {
+    guarded(env, [&] {
+        Reader in(env, packed);
+        check(env, nebis_check_renamed(from_handle<nebis_operation>(operation), in.names()));
+    });
+}
+
 }  // extern "C"
 // NOLINTEND(readability-identifier-naming)
 

@@ -70,7 +70,46 @@ bool may_have_adopted_rows(AdminClient& admin, const std::string& name) {
     return false;
 }
 
+Result<void> require_acceptance(const NoteStore& notes, bool has_notes, const config::OperationSettings& settings,
+                                const HidingChange& change, const std::string& how_to_keep) {
+    if (!settings.accept_key_rule.empty() && change.digest.starts_with(settings.accept_key_rule)) {
+        (void)change.accept(notes);
+        return {};
+    }
+    if (has_notes) {
+        const auto accepted = change.accepted(notes);
+        if (!accepted) return accepted.error();
+        if (*accepted) return {};
+    }
+
+    const std::string problem = "with this configuration, " + change.description + ", so their retries would run again";
+    const std::string remedy = "to keep them, " + how_to_keep;
+    (void)change.note_refusal(notes, config::stored_name(settings));
+    return Error(ErrorKind::misconfigured, "operation '" + settings.operation + "': " + problem, {},
+                 remedy + "; to go on without them, run `nebis config accept '" + settings.operation +
+                     "'`, or set accept-key-rule: " + change.digest.substr(0, 16))
+        .with_code("records-hidden");
+}
+
 }  // namespace
+
+Result<void> check_renamed(const NoteStore& notes, const OperationState& operation, std::span<const std::string> gone) {
+    const config::OperationSettings& settings = operation.settings;
+    std::string names;
+    for (const std::string& name : gone)
+        for (const Shard& shard : operation.shards.all()) {
+            if (!shard.admin->supported()) continue;
+            const auto live = can_answer(*shard.admin, config::stored_name(name, settings.service));
+            if (!live) return live.error();
+            if (!*live) continue;
+            names += (names.empty() ? "'" : " and '") + name + "'";
+            break;
+        }
+    if (names.empty()) return {};
+    const HidingChange change{base::to_hex(base::sha256("renamed " + names + "@" + settings.service)),
+                              "the records of " + names + " no longer answer"};
+    return require_acceptance(notes, true, settings, change, "give the operation its earlier name");
+}
 
 Result<void> check_unreadable_notes(const Error& error) {
     if (lacks_admin_tables(error)) return {};
@@ -413,7 +452,7 @@ Result<void> EarlierRecords::refuse_unless_accepted(const Location& location) {
                               "the records of '" + config::stored_name(location.operation, location.service) + "' in " +
                                   location.table.data_source + "/" + location.table.table +
                                   (location.unprefixed ? " without a key prefix" : "") + " no longer answer"};
-    return refuse_unless_accepted(change, location.remedy);
+    return require_acceptance(notes_, has_notes_, settings, change, location.remedy);
 }
 
 /// `atomic` and `hooked` take an unfinished record for a rollback, which is wrong for one that `execute` has left.
@@ -431,28 +470,8 @@ Result<void> EarlierRecords::check_mode() {
     const HidingChange change{
         base::to_hex(base::sha256("mode of " + name)),
         "the unknown outcomes that '" + name + "' has left in mode `execute` count as rolled back"};
-    return refuse_unless_accepted(change, "settle them first with `nebis records settle`, or set `mode: execute`");
-}
-
-Result<void> EarlierRecords::refuse_unless_accepted(const HidingChange& change, const std::string& how_to_keep) {
-    const config::OperationSettings& settings = in_.settings;
-    if (!settings.accept_key_rule.empty() && change.digest.starts_with(settings.accept_key_rule)) {
-        (void)change.accept(notes_);
-        return {};
-    }
-    if (has_notes_) {
-        const auto accepted = change.accepted(notes_);
-        if (!accepted) return accepted.error();
-        if (*accepted) return {};
-    }
-
-    const std::string problem = "with this configuration, " + change.description + ", so their retries would run again";
-    const std::string remedy = "to keep them, " + how_to_keep;
-    (void)change.note_refusal(notes_, config::stored_name(settings));
-    return Error(ErrorKind::misconfigured, "operation '" + settings.operation + "': " + problem, {},
-                 remedy + "; to go on without them, run `nebis config accept '" + settings.operation +
-                     "'`, or set accept-key-rule: " + change.digest.substr(0, 16))
-        .with_code("records-hidden");
+    return require_acceptance(notes_, has_notes_, settings, change,
+                              "settle them first with `nebis records settle`, or set `mode: execute`");
 }
 
 }  // namespace nebis::runtime

@@ -6,6 +6,7 @@
 #include "runtime/reporting/place_note.hpp"
 
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -13,6 +14,10 @@ namespace nebis::runtime {
 
 /// A failure to read the notes about earlier configurations is an error, unless the store has no admin tables.
 Result<void> check_unreadable_notes(const Error& error);
+
+/// For a new operation that may be one of those that are `gone`, under another name. **Errors**: `misconfigured`, with
+/// the code "records-hidden", if a record of theirs could still answer a retry, and nobody has accepted that.
+Result<void> check_renamed(const NoteStore& notes, const OperationState& operation, std::span<const std::string> gone);
 
 /// Keeps the records that an operation's requests got under an earlier configuration from being lost from sight.
 /// Where possible they are still looked up. Otherwise the change is refused, if it hides a record that
@@ -65,7 +70,6 @@ private:
     Result<bool> has_live_records(const Location& location) const;
     Result<void> refuse_unless_accepted(const Location& location);
     Result<void> check_mode();
-    Result<void> refuse_unless_accepted(const HidingChange& change, const std::string& how_to_keep);
 
     const EngineContext& context_;
     const Backends& backends_;

@@ -45,6 +45,22 @@ typedef void (*nebis_value_check)(void* context, const nebis_response* response,
 nebis_status nebis_declare_values(nebis_operation* operation, nebis_value_form form, nebis_value_check check,
                                   void* context);
 
+/// Sets `*held` to nonzero if the request's record is UNKNOWN, and it is too early for a retry. That lasts until the
+/// record or its held step is settled. If a retry could get further with its steps, it lasts for as long as the request
+/// had been open at its last attempt, and at most five minutes. It claims nothing, asks no resolver, and blocks.
+nebis_status nebis_is_held(nebis_operation* operation, const nebis_request* request, int* held);
+
+// ---- for a program that names its operations after its code. These functions block.
+
+/// Stores from which code each operation has come. Each line has the operation's name in the store, a tab, and any
+/// text. An empty text deletes the entry. The list ends with a null pointer.
+nebis_status nebis_note_sources(nebis_engine* engine, const char* const* lines);
+/// Returns those lines, of all programs that share the store. There are none without `key-rule-guard`.
+nebis_status nebis_list_sources(nebis_engine* engine, char** lines);
+/// For a new operation that may be one of those whose code is gone. Fails with the code "records-hidden" if a record
+/// of theirs could still answer a retry, unless that is accepted. The list ends with a null pointer.
+nebis_status nebis_check_renamed(nebis_operation* operation, const char* const* gone);
+
 #ifdef __cplusplus
 }
 #endif
