@@ -56,7 +56,8 @@ final class App {
     static synchronized <T> T bean(Class<T> type) {
         if (context == null) {
             context = builder(Payments.class, Shop.class, Web.class, WebFluxStepsTest.Checkout.class,
-                    WritesTest.Requests.class, SeenEffectsTest.Orders.class).properties(
+                    WritesTest.Requests.class, SeenEffectsTest.Orders.class, SharedReplaysTest.Cards.class,
+                    SharedReplaysTest.Masks.class).properties(
                     "nebis.idempotent.datasources.primary.driver=postgres",
                     "nebis.idempotent.datasources.primary.url=" + DATABASE,
                     "nebis.idempotent.datasources.primary.create-schema=true").run();

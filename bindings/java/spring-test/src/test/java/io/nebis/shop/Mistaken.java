@@ -173,7 +173,7 @@ public class Mistaken {
     @PostMapping("/staleEntity")
     @Idempotent(bizType = "staleEntity", keyFromHeader = Shop.KEY, steps = {"draft", "confirm", "ship"})
     public void staleEntity(@RequestParam String order) {
-        Shop.Purchase purchase = services.draft();
+        Shop.Purchase purchase = (Shop.Purchase) services.draft();
         services.confirm(purchase.id, order);
         if (purchase.reference != null) {
             services.ship(order);

@@ -85,7 +85,13 @@ final class Native {
 
     static native boolean isRepeat(long operation, byte[] request);
 
-    static native boolean isUnknown(long operation, byte[] request);
+    static native boolean isHeld(long operation, byte[] request);
+
+    static native byte[] listSources(long engine);
+
+    static native void noteSources(long engine, byte[] lines);
+
+    static native void checkRenamed(long operation, byte[] names);
 
     static native long noteRequest(long operation, byte[] request);
 

@@ -8,6 +8,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongFunction;
+import java.util.stream.Collectors;
 
 /** An engine of the C API. It is thread-safe. After {@link #close}, methods fail with {@link Status#UNAVAILABLE}. */
 public final class NativeEngine implements AutoCloseable {
@@ -87,6 +88,22 @@ public final class NativeEngine implements AutoCloseable {
         byte[] packed = new Packer(256).name(name).names(settings).array();
         return new NativeOperation(this, name, useBlocking(engine -> Native.registerWithResolver(engine, packed,
                 resolvers.computeIfAbsent(resolver, Native::createResolver))));
+    }
+
+    /** Returns from which code the operations in the store have come, by their names there. */
+    public Map<String, String> sources() {
+        return Unpacker.text(useBlocking(Native::listSources)).lines().map(line -> line.split("\t", 2))
+                .collect(Collectors.toMap(parts -> parts[0], parts -> parts[1]));
+    }
+
+    /** Stores these entries of {@link #sources}. An empty text deletes one. */
+    public void noteSources(Map<String, String> sources) {
+        byte[] packed = new Packer(256)
+                .names(sources.entrySet().stream().map(one -> one.getKey() + "\t" + one.getValue()).toList()).array();
+        useBlocking(engine -> {
+            Native.noteSources(engine, packed);
+            return null;
+        });
     }
 
     /** Refuses new calls and waits for the running ones. Returns false if some remain. */

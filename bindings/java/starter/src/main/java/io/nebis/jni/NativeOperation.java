@@ -79,10 +79,19 @@ public final class NativeOperation {
         return Blocking.claim(() -> engine.use(unused -> Native.isRepeat(handle, packed)));
     }
 
-    /** Returns whether the record of the request's key is UNKNOWN. It claims nothing. */
-    public boolean isUnknown(Request request) {
+    /** Returns whether the request's record is UNKNOWN, and it is too early for a retry. It claims nothing. */
+    public boolean isHeld(Request request) {
         byte[] packed = request.pack();
-        return Blocking.claim(() -> engine.use(unused -> Native.isUnknown(handle, packed)));
+        return Blocking.claim(() -> engine.use(unused -> Native.isHeld(handle, packed)));
+    }
+
+    /** Throws if one of these operations, whose code is gone, has a record that could answer a retry. */
+    public void checkRenamed(List<String> gone) {
+        byte[] packed = new Packer(256).names(gone).array();
+        engine.useBlocking(unused -> {
+            Native.checkRenamed(handle, packed);
+            return null;
+        });
     }
 
     /** Returns a call that replays a prepared result if {@code accepts} its transaction's id, and otherwise null. */

@@ -2,6 +2,7 @@
 package io.nebis.transactions;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import io.nebis.spring.Idempotent;
@@ -17,6 +18,8 @@ import jakarta.persistence.OneToMany;
 import jakarta.persistence.PersistenceContext;
 import jakarta.persistence.Table;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import org.hibernate.Hibernate;
@@ -47,6 +50,35 @@ class EntityValuesTest {
 
         public Set<Category> getChildren() {
             return children;
+        }
+    }
+
+    @Entity
+    @Table(name = "tx_folders")
+    public static class Folder {
+        @Id
+        private long id;
+        @ManyToOne
+        private Folder parent;
+        @OneToMany(mappedBy = "parent")
+        private List<Folder> children = new ArrayList<>();
+    }
+
+    static class Folders {
+        @PersistenceContext
+        private EntityManager entities;
+
+        @Idempotent(settings = "key-rule=all-parameters")
+        @Transactional
+        public Folder create(Folder folder) {
+            entities.persist(folder);
+            folder.children.forEach(entities::persist);
+            return folder;
+        }
+
+        @Transactional
+        public void createAgain(Folders proxy, long id) {
+            proxy.create(entities.find(Folder.class, id));
         }
     }
 
@@ -125,7 +157,7 @@ class EntityValuesTest {
     @Test
     void entitiesAreReplayed(@TempDir Path folder) {
         try (var context = Application.on(Application.Server.MARIADB, true, folder)
-                .sources(Payments.class, Categories.class).run()) {
+                .sources(Payments.class, Categories.class, Folders.class).run()) {
             JdbcTemplate jdbc = context.getBean(JdbcTemplate.class);
             jdbc.execute("CREATE TABLE IF NOT EXISTS tx_categories (id BIGINT PRIMARY KEY, parent_id BIGINT)");
             jdbc.update("REPLACE INTO tx_categories VALUES (1, NULL), (2, 1), (3, 2)");
@@ -140,6 +172,24 @@ class EntityValuesTest {
 
             categories.lazy(key);
             assertThat(categories.lazy(key).children).extracting(child -> child.parent.id).containsExactly(2L);
+
+            jdbc.execute("CREATE TABLE IF NOT EXISTS tx_folders (id BIGINT PRIMARY KEY, parent_id BIGINT)");
+            assertCyclesAreHashedAndReplayed(context.getBean(Folders.class));
         }
+    }
+
+    private static void assertCyclesAreHashedAndReplayed(Folders folders) {
+        long id = System.nanoTime();
+        for (int call = 0; call < 2; call++) {
+            Folder parent = new Folder();
+            Folder child = new Folder();
+            parent.id = id;
+            child.id = id + 1;
+            child.parent = parent;
+            parent.children.add(child);
+            Folder created = folders.create(parent);
+            assertThat(created.children).extracting(one -> one.parent).containsExactly(created);
+        }
+        assertThatThrownBy(() -> folders.createAgain(folders, id)).hasMessageContaining("entities that JPA has loaded");
     }
 }

@@ -26,18 +26,14 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.interceptor.TransactionAspectSupport;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** What a retry sees of "database" steps that write nothing, roll back or return an entity. */
-@ExtendWith(OutputCaptureExtension.class)
+/** What a retry sees of "database" steps that write nothing, roll back or take an entity. */
 class StepValuesTest {
     private static final AtomicInteger PRICES = new AtomicInteger();
     private static ConfigurableApplicationContext context;
@@ -81,9 +77,9 @@ class StepValuesTest {
 
         @Transactional
         @IdempotentStep("create")
-        public Purchase create(Purchase purchase) {
+        public String create(Purchase purchase) {
             entities.persist(purchase);
-            return purchase;
+            return purchase.state;
         }
 
         @Transactional
@@ -94,6 +90,21 @@ class StepValuesTest {
                 entities.merge(purchase);
             }
         }
+    }
+
+    static class Draft {
+        List<Purchase> purchases;
+    }
+
+    static class Drafts {
+        @Transactional
+        @IdempotentStep("draft")
+        public Draft draft() {
+            return new Draft();
+        }
+
+        @Idempotent(bizType = "drafts", keyExpression = "#p0", scope = "public", steps = "draft")
+        public void open(String order) { }
     }
 
     static class Shop {
@@ -134,27 +145,29 @@ class StepValuesTest {
 
     @Test
     void valuesWithoutWritesAreKept() {
-        body = () -> List.of(steps.plain(), steps.readOnly(), steps.atomic(false), steps.create(new Purchase()).state);
+        body = () -> List.of(steps.plain(), steps.readOnly(), steps.atomic(false), steps.create(new Purchase()));
         interrupt("quote.create", StepFault.BEFORE, shop::quote);
         interrupt("quote.create", StepFault.AFTER, shop::quote);
         assertThat(shop.quote(order)).isEqualTo(List.of(1, 2, 3, "new"));
     }
 
     @Test
-    void theStartNamesEachStepThatReturnsAnEntity(CapturedOutput output) {
-        assertThat(output).contains("'buy.create' returns a JPA entity").doesNotContain("atomic' returns a JPA");
+    void aStepThatReturnsAnEntityStopsTheStart(@TempDir Path folder) {
+        assertThatThrownBy(() -> Application.on(Application.Server.POSTGRES, true, folder)
+                .sources(Drafts.class).properties("logging.level.root=off").run().close())
+                .hasMessageContaining("Drafts.draft(): the step returns the JPA entity Purchase");
     }
 
     @Test
     void aValueAfterARollbackIsReplayed() {
-        body = () -> steps.atomic(true) + steps.create(new Purchase()).state;
+        body = () -> steps.atomic(true) + steps.create(new Purchase());
         interrupt("buy.create", StepFault.AFTER, shop::buy);
         assertThat(shop.buy(order)).isEqualTo("1new");
     }
 
     @Test
     void aCallersTransactionCannotHoldTheSteps() {
-        body = () -> steps.create(new Purchase()).state;
+        body = () -> steps.create(new Purchase());
         assertThatThrownBy(() -> context.getBean(TransactionTemplate.class).execute(status -> shop.buy(order)))
                 .hasFieldOrPropertyWithValue("problem", "unfinished");
         assertThat(shop.buy(order)).isEqualTo("new");
@@ -165,7 +178,8 @@ class StepValuesTest {
         AtomicBoolean saves = new AtomicBoolean();
         body = () -> {
             Purchase purchase = new Purchase();
-            steps.pay(steps.create(purchase), saves.get());
+            steps.create(purchase);
+            steps.pay(purchase, saves.get());
             return purchase.id;
         };
         interrupt("buy.create", StepFault.AFTER, shop::buy);

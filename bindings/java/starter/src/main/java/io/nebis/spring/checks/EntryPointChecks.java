@@ -21,7 +21,9 @@ public final class EntryPointChecks {
     public static final String ROCKETMQ_KEYS = "rocketmq-keys";
 
     private static final String ROCKETMQ = "org.apache.rocketmq.spring.annotation.RocketMQMessageListener";
-    private static final String JMS = "org.springframework.jms.annotation.JmsListener";
+    /** They may have {@code @MessageMapping}, as the listeners whose ids Nebis sees do. */
+    private static final List<String> WITHOUT_IDS = List.of("org.springframework.jms.annotation.JmsListener",
+            "org.springframework.pulsar.annotation.PulsarListener", "io.awspring.cloud.sqs.annotation.SqsListener");
     private static final String NAME_KEY =
             "; set keyExpression or keyFromHeader to an id that the producer gives to each event";
     private static final String STREAM = "org.springframework.cloud.stream.function.StreamBridge";
@@ -66,8 +68,9 @@ public final class EntryPointChecks {
 
     /** Only the containers of the annotations for Kafka, RabbitMQ and RocketMQ show Nebis the ids of messages. */
     private static boolean lacksMessageIds(IdempotentMethod method) {
-        return method.kind() == MethodKind.LISTENER && !method.isStep() && (method.hasAnnotation(JMS)
-                || MethodKind.forKeys(method.method()) == MethodKind.SERVICE)
+        return method.kind() == MethodKind.LISTENER && !method.isStep()
+                && (WITHOUT_IDS.stream().anyMatch(method::hasAnnotation)
+                        || MethodKind.forKeys(method.method()) == MethodKind.SERVICE)
                 && !ListenerMethod.declaresContentKey(method.operation());
     }
 

@@ -1,22 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.checks;
 
+import io.nebis.spring.json.DeclaredTypes;
 import io.nebis.spring.method.IdempotentMethod;
 import io.nebis.spring.method.MethodKind;
 import io.nebis.spring.method.ValueCodec;
-import java.util.Arrays;
 import java.util.stream.Stream;
-import org.apache.commons.logging.LogFactory;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.core.ResolvableType;
-import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.config.TaskManagementConfigUtils;
 
 /** Stops the start for a step that cannot be protected. A request resumes by itself, so it would run again. */
 public final class StepChecks {
-    private static final int MAX_TYPE_DEPTH = 4;
-
     private StepChecks() { }
 
     public static void check(IdempotentMethod method, BeanFactory beans) {
@@ -30,24 +26,12 @@ public final class StepChecks {
                     + "call the step through IdempotentContext.stepExecutor()");
         }
         CallsOnThis.check(method);
-        if (holdsEntity(ResolvableType.forType(ValueCodec.valueType(method.method(), method.targetClass())), 0)) {
-            LogFactory.getLog(StepChecks.class).warn("The step '" + method.name() + "' returns a JPA entity. A retry "
-                    + "gets a copy, which does not show what later steps have changed, and so may take another branch. "
-                    + "Return its id or a plain value.");
-        }
-    }
-
-    private static boolean holdsEntity(ResolvableType type, int depth) {
-        if (MergedAnnotations.from(type.toClass()).isPresent("jakarta.persistence.Entity")) {
-            return true;
-        }
-        Stream<ResolvableType> parts = type.isArray() ? Stream.of(type.getComponentType())
-                : Arrays.stream(type.getGenerics());
-        if (type.toClass().isRecord()) {
-            parts = Arrays.stream(type.toClass().getRecordComponents())
-                    .map(part -> ResolvableType.forType(part.getGenericType(), type));
-        }
-        return depth < MAX_TYPE_DEPTH && parts.anyMatch(part -> holdsEntity(part, depth + 1));
+        ResolvableType value = ResolvableType.forType(ValueCodec.valueType(method.method(), method.targetClass()));
+        DeclaredTypes.findEntity(value).ifPresent(entity -> {
+            throw new IllegalArgumentException("the step returns the JPA entity " + entity.getSimpleName() + ". A "
+                    + "retry would get a copy, whose changes are lost, and which lacks those of later steps. Return "
+                    + "its id, or a record with the fields that the request needs");
+        });
     }
 
     private static void checkDeclaration(IdempotentMethod method) {

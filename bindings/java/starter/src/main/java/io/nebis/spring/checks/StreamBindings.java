@@ -25,11 +25,15 @@ import org.springframework.util.StringUtils;
 
 /**
  * Finds the bindings of Spring Cloud Stream that would drop a message for which Nebis throws. The binders for RabbitMQ
- * and Kafka do so after three tries, unless they have a dead-letter queue.
+ * and Kafka do so after three tries, unless they have a dead-letter queue. Nebis does not know the queues of other
+ * binders, so their bindings need an error handler.
  */
 public final class StreamBindings {
     private static final String PACKAGE = "org.springframework.cloud.stream.";
     private static final String FUNCTION = PACKAGE + "function.BindableFunctionProxyFactory";
+    private static final String RABBIT = PACKAGE + "binder.rabbit.RabbitMessageChannelBinder";
+    private static final String KAFKA = PACKAGE + "binder.kafka.KafkaMessageChannelBinder";
+    private static final String TEST = PACKAGE + "binder.test.TestChannelBinder";
     private static final String PROPERTY = "spring.cloud.stream.";
 
     private final Collection<? extends IdempotentMethod> methods;
@@ -63,7 +67,7 @@ public final class StreamBindings {
             }
         }
         if (!problems.isEmpty()) {
-            throw new NebisStartupException(String.join("\n", problems), "Give each binding a dead-letter queue, as "
+            throw new NebisStartupException(String.join("\n", problems), "Let each binding keep such a message, as "
                     + "docs/guide/spring-listeners.md describes:\n    " + String.join("\n    ", remedies));
         }
     }
@@ -93,19 +97,18 @@ public final class StreamBindings {
         return methods.stream().filter(method -> method.targetClass() == type).map(IdempotentMethod.class::cast);
     }
 
-    /** Returns nothing if the binding keeps a failed message, or if Nebis does not know its binder. */
+    /** Returns nothing if the binding keeps a failed message. */
     private List<String> changesFor(String binding) {
         Object all = beans.getBean(type(PACKAGE + "config.BindingServiceProperties"));
         BeanWrapper general = new BeanWrapperImpl(Accessors.call(all, "getBindingProperties", binding));
         Object binder = binderNamed((String) general.getPropertyValue("binder"));
-        if (!Supertypes.include(binder.getClass(), Set.of(PACKAGE + "binder.ExtendedPropertiesBinder"))) {
-            return List.of();
+        boolean isRabbit = Supertypes.include(binder.getClass(), Set.of(RABBIT));
+        if (!isRabbit && !Supertypes.include(binder.getClass(), Set.of(KAFKA))) {
+            boolean isForTests = Supertypes.include(binder.getClass(), Set.of(TEST));
+            return isForTests || hasText(general, "errorHandlerDefinition") ? List.of() : List.of(PROPERTY + "bindings."
+                    + binding + ".error-handler-definition=<a Consumer<ErrorMessage> that keeps the message>");
         }
         BeanWrapper own = new BeanWrapperImpl(Accessors.call(binder, "getExtendedConsumerProperties", binding));
-        boolean isRabbit = own.isReadableProperty("autoBindDlq");
-        if (!isRabbit && !own.isReadableProperty("enableDlq")) {
-            return List.of();
-        }
         List<String> changes = new ArrayList<>();
         if (!hasText(general, "group")) {
             changes.add(PROPERTY + "bindings." + binding + ".group=<a name for this application>");

@@ -28,9 +28,9 @@ import org.springframework.core.annotation.MergedAnnotations;
 /**
  * The other advice around a protected method.
  *
- * <p>A record that commits with the method's rows has the result as the method gave it, so a replay must pass the
- * advice that may mask it. Any other record has what that advice made of it, which must not be encrypted twice. A
- * header tells the two apart.
+ * <p>A record that commits with the method's rows, or that several callers share, has the result as the method gave
+ * it, so a replay must pass the advice that may mask it. Any other record has what that advice made of it, which must
+ * not be encrypted twice. A header tells the two apart.
  */
 final class AdviceChain {
     private static final Pattern FRAMEWORK = Pattern.compile("(org\\.springframework|io\\.github\\.resilience4j"
@@ -41,8 +41,8 @@ final class AdviceChain {
 
     private static final Header PENDING = new Header("Nebis-Advice", "pending");
     private static final Header APPLIED = new Header("Nebis-Advice", "applied");
-    /** Advice inside Nebis with a lower order has declared an effect of its own, and runs only with the method. */
-    private static final int FIRST_REPLAYED_ORDER = 3000;
+    /** Advice with this order has declared an effect of its own, and runs only with the method. */
+    private static final int ORDER_OF_EFFECTS = 2000;
 
     /** What a duplicate's checks return if they let it pass. */
     static final Object PASSED = new Object();
@@ -52,6 +52,7 @@ final class AdviceChain {
     private final List<Object> aroundResult;
     private boolean mayChangeValue;
     private boolean seesResult;
+    private boolean skipsReader;
 
     AdviceChain(ProxyMethodInvocation call, Class<?> targetClass) {
         this.targetClass = targetClass;
@@ -72,7 +73,8 @@ final class AdviceChain {
             mayChangeValue |= own && (aspect == null || advice instanceof AspectJAfterReturningAdvice
                     || !after && !aspect.isBeforeAdvice());
             boolean isCheck = !after && (advice instanceof AuthorizedMonoAdvice || mayAuthorize(advisor, owner, own));
-            boolean mayChangeResult = own && getsResult(advice) && orderOf(advisor) >= FIRST_REPLAYED_ORDER;
+            boolean mayChangeResult = own && getsResult(advice) && orderOf(advisor) != ORDER_OF_EFFECTS;
+            skipsReader |= inside && own && getsResult(advice) && !mayChangeResult;
             if (inside && isCheck) {
                 selected.addAdvisor(advisor);
             }
@@ -125,6 +127,16 @@ final class AdviceChain {
     /** Returns whether the application's advice sees the value after the method, and so may mask or complete it. */
     boolean mayChangeValue() {
         return mayChangeValue;
+    }
+
+    /** Returns whether a replay can pass advice that gets the result. */
+    boolean seesResult() {
+        return seesResult;
+    }
+
+    /** Returns whether some advice gets the result, but not that of a replay. */
+    boolean skipsReader() {
+        return skipsReader;
     }
 
     /** Runs the checks that Spring has put inside Nebis. Returns {@link #PASSED}, or the value of one that refuses. */

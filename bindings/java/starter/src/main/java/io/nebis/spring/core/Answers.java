@@ -121,7 +121,7 @@ final class Answers {
     }
 
     /** The advice's own exception would say that the request has failed, and the value may not be masked yet. */
-    private RepeatSubmitException adviceFailed(Exception failure, Invocation invocation) {
+    RepeatSubmitException adviceFailed(Throwable failure, Invocation invocation) {
         LOG.warn("Operation '" + method.name() + "' cannot replay a value, because advice has thrown a "
                 + failure.getClass().getName() + " after it got that value. If that advice has an effect of its own, "
                 + "give it @Order(2000).");
@@ -267,6 +267,7 @@ final class Answers {
         Answer answer = call.answer();
         Response stored = answer.response();
         method.replayRules().checkIgnoredFields(stored, invocation);
+        method.replayRules().checkAcknowledged(stored);
         boolean failed = isFailure(answer);
         RepeatSubmitException late = failed ? null : method.replayRules().refusalOf(stored, invocation);
         if (late != null) {

@@ -50,6 +50,7 @@ final class AttemptResults {
     private final OutsideEffects outside;
     private final Invocation invocation;
     private final AttemptWrites writes;
+    private final SharedValue shared;
     /** Null unless the method is a step. */
     private final StepCall stepCall;
     /** Null unless the method has steps. */
@@ -71,6 +72,7 @@ final class AttemptResults {
         this.invocation = invocation;
         writes = new AttemptWrites(method, method.contract().watchesWrites() ? watch : null);
         outside = new OutsideEffects(method, call, writes, invocation.request());
+        shared = new SharedValue(method, invocation);
         stepCall = invocation.stepCall();
         steps = method.steps().isEmpty() ? null : new CalledSteps();
         if (steps != null && watch instanceof Effects effects) {
@@ -99,6 +101,7 @@ final class AttemptResults {
         ran = true;
         markedNotExecuted = false;
         thrown = null;
+        shared.forget();
         if (invocation.refusal() != null) {
             markedNotExecuted = true;
             throw invocation.refusal();
@@ -121,6 +124,14 @@ final class AttemptResults {
     /** An exception leaves a protected method that this one called. */
     void nestedCallFailed(Throwable failure) {
         nestedFailure = failure;
+    }
+
+    /** The method itself has returned this value. Returns what its advice gets. */
+    Object returned(Object value) {
+        if (stepCall != null) {
+            method.successRule().checkValueOfStep(value);
+        }
+        return shared.follow(value);
     }
 
     OutsideEffects outsideEffects() {
@@ -171,8 +182,10 @@ final class AttemptResults {
 
     /** Encodes a value. */
     Result success(Object value) {
-        Result result = method.advice(invocation).stamp(
-                invocation.filled().addTo(method.stored().success(value), value), invocation.awaitsAdvice());
+        Result advised = method.stored().success(value);
+        Result own = shared.inPlaceOf(advised);
+        Result result = method.advice(invocation).stamp(invocation.filled().addTo(own != null ? own : advised, value),
+                own != null || invocation.awaitsAdvice());
         if (stepCall != null) {
             return method.requests().stepArguments().withChanges(result, stepCall.changes(),
                     method.stored().maxResponseBytes());
@@ -185,15 +198,16 @@ final class AttemptResults {
      * has changed the value, as by encrypting it with a key of this login, the value is stored and rendered again.
      */
     Function<Response, Result> beforeRendering(Object value, ControllerExchange exchange) {
-        Result unchanged = exchange.hasResponseAdvice() ? success(value) : null;
+        boolean mayBeTailored = shared.mayBeTailored(exchange);
+        Result unchanged = mayBeTailored || exchange.hasResponseAdvice() ? success(value) : null;
         return sent -> {
             if (sent == null) {
                 return unchanged != null ? unchanged : success(value);
             }
-            boolean changed = unchanged != null && !unchanged.notStored()
+            boolean changed = exchange.hasResponseAdvice() && !unchanged.notStored()
                     && (exchange.adviceReplaced(HttpValues.bodyOf(value))
                     || !Arrays.equals(unchanged.response().body(), success(value).response().body()));
-            return changed ? unchanged : ofResponse(sent);
+            return changed || mayBeTailored && shared.replaces(sent, unchanged) ? unchanged : ofResponse(sent);
         };
     }
 

@@ -22,23 +22,26 @@ import org.springframework.util.ClassUtils;
 record Collaborators(ConfigurableBeanFactory beans, NativeEngine engine, ApplicationSettings settings,
                      List<TransactionStrategy> strategies, Callers callers, ArgumentJson argumentJson,
                      ValueJson valueJson, EvaluationContext expressions, DataSourceWatcher dataSources,
-                     List<String> identity) {
+                     String application, String program) {
     static Collaborators find(ConfigurableListableBeanFactory beans) {
         return new Collaborators(beans, beans.getBean(NativeEngine.class), beans.getBean(ApplicationSettings.class),
                 beans.getBeanProvider(TransactionStrategy.class).orderedStream().toList(), new Callers(beans),
                 new ArgumentJson(), ValueJson.of(beans), ExpressionContext.of(beans),
-                beans.getBean(DataSourceWatcher.class), identityOf(beans));
+                beans.getBean(DataSourceWatcher.class),
+                beans.getBean(Environment.class).getProperty("spring.application.name", ""), programOf(beans));
     }
 
     /** Returns the settings by which the engine tells this application from others. */
-    private static List<String> identityOf(ConfigurableListableBeanFactory beans) {
-        String program = Arrays.stream(beans.getBeanDefinitionNames())
+    List<String> identity() {
+        return List.of("program=" + program, "application=" + application);
+    }
+
+    private static String programOf(ConfigurableListableBeanFactory beans) {
+        return Arrays.stream(beans.getBeanDefinitionNames())
                 .filter(name -> !beans.getBeanDefinition(name).isAbstract()).map(name -> beans.getType(name, false))
                 .filter(Objects::nonNull).map(ClassUtils::getUserClass)
                 .filter(type -> AnnotatedElementUtils.isAnnotated(type, SpringBootConfiguration.class))
                 .map(Class::getName).findFirst().orElse("");
-        return List.of("program=" + program,
-                "application=" + beans.getBean(Environment.class).getProperty("spring.application.name", ""));
     }
 
     /** Returns the bean that a setting names or, if it is not set, the only bean of the type. Otherwise null. */

@@ -29,7 +29,8 @@ final class EntryPoints {
             return unary;
         }
         EntryPoint manual = method.isStep() || ReturnTypes.returnsMono(method.method()) ? null : ManualListener.of(
-                method.method(), method.kind() == MethodKind.LISTENER || EntryPointChecks.isStreamConsumer(method));
+                method.method(), method.targetClass(),
+                method.kind() == MethodKind.LISTENER || EntryPointChecks.isStreamConsumer(method));
         if (manual != null) {
             return manual;
         }

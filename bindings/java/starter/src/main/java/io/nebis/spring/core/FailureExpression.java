@@ -109,14 +109,8 @@ final class FailureExpression {
     /** {@code inDoubt} is the answer for a value that the expression cannot judge. A missing value is no failure. */
     boolean isFailure(Object value, boolean inDoubt) {
         Object result = readsBody ? HttpValues.bodyOf(value) : value;
-        StandardEvaluationContext context = new StandardEvaluationContext();
-        context.setPropertyAccessors(shared.getPropertyAccessors());
-        context.setMethodResolvers(shared.getMethodResolvers());
-        context.setTypeLocator(shared.getTypeLocator());
-        context.setBeanResolver(shared.getBeanResolver());
-        context.setVariable("result", result);
         try {
-            return Boolean.TRUE.equals(expression.getValue(context, Boolean.class));
+            return evaluate(result);
         } catch (RuntimeException e) {
             // The exception's message may quote the value.
             if (result != null && !warned.getAndSet(true)) {
@@ -127,6 +121,26 @@ final class FailureExpression {
             }
             return inDoubt && HttpValues.bodyOf(value) != null;
         }
+    }
+
+    /** Returns whether the value is missing, or the expression can be evaluated on it. */
+    boolean canJudge(Object value) {
+        try {
+            evaluate(readsBody ? HttpValues.bodyOf(value) : value);
+            return true;
+        } catch (RuntimeException e) {
+            return HttpValues.bodyOf(value) == null;
+        }
+    }
+
+    private boolean evaluate(Object result) {
+        StandardEvaluationContext context = new StandardEvaluationContext();
+        context.setPropertyAccessors(shared.getPropertyAccessors());
+        context.setMethodResolvers(shared.getMethodResolvers());
+        context.setTypeLocator(shared.getTypeLocator());
+        context.setBeanResolver(shared.getBeanResolver());
+        context.setVariable("result", result);
+        return Boolean.TRUE.equals(expression.getValue(context, Boolean.class));
     }
 
     private static SpelExpression parse(String text) {

@@ -17,6 +17,7 @@ import io.nebis.spring.web.BodyAdvice;
 import io.nebis.spring.web.ControllerAdapter;
 import io.nebis.spring.web.ProblemResolver;
 import io.nebis.spring.web.RefusalResolver;
+import io.nebis.spring.web.TaskHeaders;
 import io.nebis.spring.web.ViewCapture;
 import java.util.List;
 import org.springframework.aop.config.AopConfigUtils;
@@ -98,8 +99,15 @@ public class IdempotentConfiguration {
 
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    static TaskHeaders nebisTaskHeaders() {
+        return new TaskHeaders();
+    }
+
+    @Bean
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
     static ExecutorHook nebisExecutorHook(BeanFactory beans) {
-        return new ExecutorHook(List.of(beans.getBean(TaskCallers.class)::decorate, SubmittedTask::decorate));
+        return new ExecutorHook(List.of(beans.getBean(TaskCallers.class)::decorate,
+                beans.getBean(TaskHeaders.class)::decorate, SubmittedTask::decorate));
     }
 
     @Bean

@@ -129,6 +129,11 @@ final class Invocation implements IdempotentInvocation {
                 || request instanceof RpcRequest remote && remote.isAnsweredBy(owner.method());
     }
 
+    /** Returns whether the method is a listener that has returned without the acknowledgment that it must give. */
+    boolean isUnanswered() {
+        return owner.entryPoint().isUnanswered(target);
+    }
+
     /** Returns whether another protected method makes this call. */
     boolean isNested() {
         return nested;

@@ -2,13 +2,20 @@
 package io.nebis.spring.core;
 
 import io.nebis.jni.BrokerMessage;
+import io.nebis.jni.Certainty;
+import io.nebis.jni.NativeCall;
 import io.nebis.jni.NativeOperation;
+import io.nebis.jni.Outcome;
 import io.nebis.jni.Request;
+import io.nebis.jni.Result;
+import io.nebis.spring.IdempotentException;
 import io.nebis.spring.listener.Delivery;
 import io.nebis.spring.listener.ListenerMethod;
 import io.nebis.spring.listener.MessageWait;
 import io.nebis.spring.listener.Subscriptions;
 import io.nebis.spring.method.MethodKind;
+import io.nebis.spring.web.InboundRequest;
+import java.util.function.BooleanSupplier;
 
 /** Connects a protected method to the containers that call it, directly or through a listener. */
 final class ListenerLink {
@@ -44,12 +51,41 @@ final class ListenerLink {
 
     /** Returns the wait of a call that has no delivery of its own. */
     MessageWait waitFor(Invocation invocation) {
-        NativeOperation operation = method.operation();
-        if (!invocation.isBuilt() || !method.steps().isEmpty() || !"hold".equals(operation.setting("on-unknown"))) {
-            return new MessageWait(subscriptions, null);
+        return new MessageWait(subscriptions, invocation.isBuilt() ? holdOf(invocation) : null);
+    }
+
+    /** A request with steps runs its method before it meets the step that holds it. */
+    void failedInAttempt(Invocation invocation, IdempotentException failure) {
+        if (!method.steps().isEmpty() && !invocation.isNested()) {
+            waitFor(invocation).noteIfHeld(failure);
         }
+    }
+
+    /** Returns a test of whether another call would still get no answer, or null if only that call can tell. */
+    private BooleanSupplier holdOf(Invocation invocation) {
+        NativeOperation operation = method.operation();
         Request request = invocation.built().request();
-        return new MessageWait(subscriptions, () -> operation.isUnknown(request));
+        String onUnknown = operation.setting("on-unknown");
+        if (!method.steps().isEmpty() || "hold".equals(onUnknown)) {
+            return () -> operation.isHeld(request);
+        }
+        boolean canAsk = "ask".equals(onUnknown) && "execute".equals(method.mode())
+                && invocation.request() == InboundRequest.NONE;
+        return canAsk ? () -> operation.isHeld(request) && staysUnknown(invocation) : null;
+    }
+
+    /** Asks the resolver as a retry does. If the method may run, the key is freed for the listener's next call. */
+    private boolean staysUnknown(Invocation invocation) {
+        Runnable untrack = BeanResolver.track(invocation);
+        try (NativeCall call = method.operation().begin(invocation.built().request())) {
+            if (call.answer() != null) {
+                return call.answer().outcome() == Outcome.UNKNOWN;
+            }
+            call.finish(Result.failed(Certainty.NOT_EXECUTED, "the resolver found no effect"));
+            return false;
+        } finally {
+            untrack.run();
+        }
     }
 
     private Delivery delivery() {

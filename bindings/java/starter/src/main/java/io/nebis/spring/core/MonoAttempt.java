@@ -141,7 +141,7 @@ final class MonoAttempt implements AttemptContext, ReactiveAttempt {
             results.enteredFrom(subscription.context().getOrDefault(IdempotentContext.class, null));
             results.starting();
             return ended ? late : watchTransaction().flatMap(active -> active ? resolvingDoubts(work) : work)
-                    .doOnSuccess(value -> method.reach(StepFault.IN));
+                    .doOnSuccess(results::returned).doOnSuccess(value -> method.reach(StepFault.IN));
         }).doOnError(results::threw).doOnTerminate(running::decrementAndGet)
                 .contextWrite(context -> context.put(ReactiveEffects.class, effects));
     }

@@ -16,6 +16,7 @@ import io.nebis.spring.web.InboundRequest;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.MonoSink;
 import reactor.core.scheduler.Scheduler;
@@ -160,9 +161,23 @@ final class MonoCall {
             return;
         }
         Mono<Object> delivered = Mono.defer(() -> answer(call.call(), null));
-        emit(Mono.using(() -> call, open ->
-                answer.outcome() == Outcome.REPLAYED ? afterChecks(open.call(), delivered) : delivered,
+        emit(Mono.using(() -> call, open -> method.answers().lacksAdvice(answer, invocation) ? throughAdvice(delivered)
+                : answer.outcome() == Outcome.REPLAYED ? afterChecks(open.call(), delivered) : delivered,
                 AsyncCall::close));
+    }
+
+    /** See {@link Answers#deliverThroughAdvice}. */
+    private Mono<Object> throughAdvice(Mono<Object> replay) {
+        AtomicBoolean delivered = new AtomicBoolean();
+        AtomicReference<Throwable> refusal = new AtomicReference<>();
+        AdviceChain advice = method.advice(invocation);
+        return AuthorizedMonoAdvice.through(invocation.target().getMethod(),
+                        () -> caller.call(() -> advice.replay(invocation.target(), Mono::empty)),
+                        target -> replay.doOnSuccess(value -> delivered.set(true)).doOnError(refusal::set))
+                .onErrorComplete(failure -> refusal.get() != null)
+                .onErrorMap(failure -> delivered.get() ? method.answers().adviceFailed(failure, invocation) : failure)
+                .singleOptional()
+                .flatMap(value -> refusal.get() != null ? Mono.error(refusal.get()) : Mono.justOrEmpty(value));
     }
 
     /** The checks of a reactive method decide on subscription, so they end in a Mono. See {@link AdviceChain}. */

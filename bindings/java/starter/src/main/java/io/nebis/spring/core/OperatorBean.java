@@ -126,7 +126,7 @@ record OperatorBean(ProtectedMethods methods, BeanFactory beans) implements Idem
         return method;
     }
 
-    private static String storedName(ProtectedMethod method) {
+    static String storedName(ProtectedMethod method) {
         String service = method.operation().setting("service");
         return service.isEmpty() ? method.name() : method.name() + "@" + service;
     }

@@ -227,6 +227,9 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
                 secondCalls.returned(invocation, call);
                 return value;
             } catch (IdempotentException refusal) {
+                if (hasResult) {
+                    listeners.failedInAttempt(invocation, refusal);
+                }
                 if (hasResult || !invocation.waitsAfter(refusal)) {
                     throw refusal;
                 }

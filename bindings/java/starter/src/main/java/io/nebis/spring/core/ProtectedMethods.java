@@ -140,6 +140,9 @@ final class ProtectedMethods {
         }
         problems.check(() -> Declarations.check(all()));
         problems.check(() -> StreamBindings.check(all(), beans));
+        if (problems.isEmpty() && shared != null) {
+            problems.check(() -> RenamedMethods.check(all(), shared));
+        }
         problems.report();
         started = true;
     }

@@ -9,6 +9,7 @@ import io.nebis.jni.Response;
 import io.nebis.jni.Status;
 import io.nebis.spring.RepeatSubmitException;
 import io.nebis.spring.json.IgnoredFields;
+import io.nebis.spring.listener.ManualListener;
 import io.nebis.spring.method.MethodKind;
 import io.nebis.spring.web.InboundRequest;
 import java.nio.charset.StandardCharsets;
@@ -34,6 +35,7 @@ final class ReplayRules {
     private static final String SERIES = "Nebis-Series";
     private static final String UNUSED_KEY = "Nebis-Unused-Key";
     private static final String IGNORED_FIELDS = "Nebis-Ignored-Fields";
+    private static final Header UNANSWERED = new Header("Nebis-Unacknowledged", "true");
     private static final Pattern KEY_HEADER = Pattern.compile("(?i).*idempoten\\w*([-_](key|token|id))?");
     private static final long UNKNOWN_SERIES = 0;
 
@@ -81,8 +83,16 @@ final class ReplayRules {
     /** Returns the response to store. */
     Response stamp(Response response, Invocation invocation) {
         String ignored = ignoredFieldsOf(invocation).map(IgnoredFields::stamp).orElse(null);
-        return stampArrival(ignored == null ? response : response.with(List.of(new Header(IGNORED_FIELDS, ignored))),
+        Response marked = invocation.isUnanswered() ? response.with(List.of(UNANSWERED)) : response;
+        return stampArrival(ignored == null ? marked : marked.with(List.of(new Header(IGNORED_FIELDS, ignored))),
                 invocation);
+    }
+
+    /** Throws if a replay would acknowledge a message whose listener may have caught a failure. */
+    void checkAcknowledged(Response stored) {
+        if (stored.header(UNANSWERED.name()) != null) {
+            throw ManualListener.unanswered();
+        }
     }
 
     /** Throws if the stored response is that of a call which differs in a field that its key leaves out. */

@@ -31,6 +31,8 @@ import io.nebis.spring.steps.Step;
 import io.nebis.spring.steps.StepArguments;
 import io.nebis.spring.web.BodyUse;
 import io.nebis.spring.web.CurrentRequest;
+import io.nebis.spring.web.InboundRequest;
+import io.nebis.spring.web.TaskHeaders;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -208,6 +210,9 @@ final class RequestBuilder {
         operation.list("key-from-token").stream().limit(1).forEach(names::add);
         keyHeaders = List.copyOf(names);
         keyInHeader = !names.isEmpty();
+        if (entry == CallerScope.Entry.SERVICE) {
+            shared.beans().getBeanProvider(TaskHeaders.class).ifAvailable(tasks -> tasks.carry(keyHeaders));
+        }
         if (keyInHeader && kind == MethodKind.LISTENER && !headers.readsMessages()) {
             throw new IllegalArgumentException("the key is in the header " + names + ", but no parameter has the "
                     + "message's headers; add a parameter with @Header or @Headers, or take the whole message");
@@ -280,8 +285,7 @@ final class RequestBuilder {
             addMessageForms(request, invocation, keyIsContent || keyIsAllParameters);
         } catch (IOException e) {
             throw misconfigured(invocation, "its arguments cannot be hashed; pass ids or a form in place of entities "
-                    + "that refer to each other, or mark the fields that form a cycle or are not data as @JsonIgnore",
-                    e);
+                    + "that JPA has loaded, or mark the fields that form a cycle or are not data as @JsonIgnore", e);
         } catch (EvaluationException e) {
             throw misconfigured(invocation, "its key expression failed: " + e.getMessage(), e);
         }
@@ -292,6 +296,9 @@ final class RequestBuilder {
                 request.requestId(value);
             }
         });
+        if (keyInHeader && entry == CallerScope.Entry.SERVICE && invocation.request() == InboundRequest.NONE) {
+            TaskHeaders.ofSubmitter().headers(keyHeaders, request::header);
+        }
         if (afterAdvice != null && !wasRecordedAsSent(request)) {
             request.replaceReceived(afterAdvice);
         }

@@ -431,7 +431,7 @@ final class RunningAttempt implements Execution, AttemptContext {
             Class<?> type = method.method().getReturnType();
             // Other advice expects a value of the method's own type.
             boolean isReply = value instanceof LateReply || value instanceof ReportedFailure || type == void.class;
-            return isReply ? ReturnTypes.empty(type) : value;
+            return isReply ? ReturnTypes.empty(type) : results.returned(value);
         } catch (Throwable t) {
             results.threw(t);
             throw t;

@@ -6,6 +6,8 @@ import io.nebis.spring.IdempotentException;
 import io.nebis.spring.listener.Delivery;
 import io.nebis.spring.method.MethodKind;
 import io.nebis.spring.support.RetryRounds;
+import io.nebis.spring.web.InboundRequest;
+import io.nebis.spring.web.TaskHeaders;
 import java.util.List;
 import java.util.Map;
 import org.apache.commons.logging.Log;
@@ -103,7 +105,11 @@ final class SecondCalls {
         }
         Map<Object, Object> ofMessage = Delivery.currentNotes();
         // The messages that an HTTP request passes to a method each have their own key.
-        return ofMessage != null || method.requests().readsMessages() ? ofMessage : invocation.request().notes();
+        if (ofMessage != null || method.requests().readsMessages()) {
+            return ofMessage;
+        }
+        boolean hasSubmittersKey = invocation.request() == InboundRequest.NONE && invocation.built().keyIsHeader();
+        return (hasSubmittersKey ? TaskHeaders.ofSubmitter() : invocation.request()).notes();
     }
 
     private Key keyOf(Invocation invocation) {

@@ -44,6 +44,7 @@ final class StoredValues {
     private final boolean storesValues;
     private final boolean storesResponses;
     private final boolean needsExactReplay;
+    private final boolean isShared;
     private final int maxResponseBytes;
     private final int maxCapturedBytes;
     private final ValueCodec codec;
@@ -72,6 +73,8 @@ final class StoredValues {
         Parameters parameters = new Parameters(method);
         hashed = parameters.hashed();
         writesOwnResponse = controller && codec.isVoid() && parameters.has(OWN_RESPONSES);
+        isShared = watchesArguments && !codec.isVoid() && method.getReturnType() != void.class
+                && !"caller".equals(operation.setting("scope"));
         if (storesValues) {
             operation.declareValues(!codec.isVoid(), new SettledValueCheck(codec));
         }
@@ -84,6 +87,16 @@ final class StoredValues {
     /** Returns whether an HTTP request's response is stored in place of the method's value. */
     boolean storesResponses() {
         return storesResponses;
+    }
+
+    /** Returns whether one caller may get the value that the method has returned to another. */
+    boolean isShared() {
+        return isShared;
+    }
+
+    /** Returns whether a controller's value is its response's body, and not a view. */
+    boolean rendersValue() {
+        return !mayRenderView;
     }
 
     int maxResponseBytes() {

@@ -2,6 +2,7 @@
 package io.nebis.spring.core;
 
 import io.nebis.jni.Response;
+import io.nebis.spring.OutcomeUnknownException;
 import io.nebis.spring.checks.ExpressionFit;
 import io.nebis.spring.core.MissingDeclarations.Missing;
 import io.nebis.spring.effects.DeclaredEffects;
@@ -15,6 +16,7 @@ import io.nebis.spring.web.HttpValues;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletionStage;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
@@ -108,6 +110,14 @@ final class SuccessRule {
         return applies && !isFailure(value, invocation);
     }
 
+    /** Throws for a step's value that may be a success or a failure, so that its effect may or may not stand. */
+    void checkValueOfStep(Object value) {
+        if (expression != null && !(value instanceof CompletionStage) && !expression.canJudge(value)) {
+            throw new OutcomeUnknownException("the step's failureExpression cannot be evaluated on the "
+                    + value.getClass().getName() + " that it has returned; correct the expression");
+        }
+    }
+
     /** {@code stored} is the rendered response or the encoded value. */
     Exit exitOf(Object value, Response stored, Invocation invocation) {
         if (stored.status() >= 400) {
@@ -119,7 +129,8 @@ final class SuccessRule {
     private boolean isFailure(Object value, Invocation invocation) {
         // A failure is repeated only if it had no effect, but a step's failure says that its effect does not stand.
         return expression != null && expression.isFailure(value, invocation.stepCall() == null)
-                || isFailureForEveryone(value, invocation);
+                || isFailureForEveryone(value, invocation)
+                || applies && invocation.isUnanswered() && invocation.owner().steps().isEmpty();
     }
 
     /** An expression that reads no member, such as {@code #result == null}, fits every type and shows no envelope. */

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import org.apache.dubbo.common.constants.CommonConstants;
 import org.apache.dubbo.common.extension.Activate;
+import org.apache.dubbo.rpc.AsyncRpcResult;
 import org.apache.dubbo.rpc.Filter;
 import org.apache.dubbo.rpc.Invocation;
 import org.apache.dubbo.rpc.Invoker;
@@ -26,6 +27,11 @@ public final class DubboFilter implements Filter {
     @Override
     public Result invoke(Invoker<?> invoker, Invocation invocation) {
         DubboCall call = new DubboCall(invoker, invocation);
+        IdempotentException broadcast =
+                BroadcastMark.isOn(invoker, invocation) ? BroadcastCheck.refusalOf(invoker, call.calledMethod()) : null;
+        if (broadcast != null) {
+            return AsyncRpcResult.newDefaultAsyncResult(new RuntimeException(describe(broadcast)), invocation);
+        }
         RpcRequest request = new RpcRequest(call);
         Result result = request.run(() -> invoker.invoke(invocation));
         // A consumer retries after this kind of exception, which is safe only if all of the call's work is protected.

@@ -29,6 +29,7 @@ import com.fasterxml.jackson.databind.introspect.VisibilityChecker;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.ser.BeanPropertyWriter;
 import com.fasterxml.jackson.databind.ser.VirtualBeanPropertyWriter;
+import com.fasterxml.jackson.databind.ser.impl.SimpleFilterProvider;
 import com.fasterxml.jackson.databind.type.TypeFactory;
 import com.fasterxml.jackson.databind.util.SimpleBeanPropertyDefinition;
 import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
@@ -40,6 +41,7 @@ import java.lang.reflect.Modifier;
 import java.lang.reflect.Proxy;
 import java.util.EventObject;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
@@ -58,7 +60,8 @@ public final class ArgumentJson {
             .defaultPropertyInclusion(JsonInclude.Value.construct(JsonInclude.Include.NON_NULL,
                     JsonInclude.Include.ALWAYS))
             .disable(SerializationFeature.FAIL_ON_EMPTY_BEANS, SerializationFeature.WRITE_DATES_AS_TIMESTAMPS,
-                    SerializationFeature.FLUSH_AFTER_WRITE_VALUE)
+                    SerializationFeature.FLUSH_AFTER_WRITE_VALUE, SerializationFeature.FAIL_ON_SELF_REFERENCES)
+            .filterProvider(new SimpleFilterProvider().addFilter(BackReferences.ID, new BackReferences()))
             .build();
 
     private enum MessageForm { BYTES, FIELDS, DIGESTS }
@@ -134,6 +137,12 @@ public final class ArgumentJson {
         @Override
         protected boolean _hasOneOf(Annotated annotated, Class<? extends Annotation>[] types) {
             return false;
+        }
+
+        @Override
+        public Object findFilterId(Annotated annotated) {
+            return annotated instanceof AnnotatedClass && !Supertypes.isJdk(annotated.getRawType())
+                    && !Map.class.isAssignableFrom(annotated.getRawType()) ? BackReferences.ID : null;
         }
 
         @Override

@@ -27,7 +27,9 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.springframework.aop.SpringProxy;
 import org.springframework.beans.BeanUtils;
+import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.io.InputStreamSource;
+import org.springframework.stereotype.Component;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.CollectionUtils;
 import org.springframework.util.ReflectionUtils;
@@ -94,7 +96,7 @@ public final class ArgumentSnapshot {
         return hash(comparedText());
     }
 
-    /** Returns the classes whose values are not a part of the digest. */
+    /** Returns the classes whose values are not a part of the digest, apart from those of beans. */
     public Set<String> skippedTypes() {
         return skippedTypes;
     }
@@ -167,6 +169,9 @@ public final class ArgumentSnapshot {
 
     private String describeComposite(Object value, String path, boolean compared) {
         if (ArgumentSubstitutes.isLeftOut(value.getClass())) {
+            if (compared && Supertypes.include(value.getClass(), ArgumentSubstitutes.STREAMS)) {
+                skippedTypes.add(value.getClass().getName());
+            }
             return "?";
         }
         if (value instanceof Optional<?> optional) {
@@ -218,8 +223,16 @@ public final class ArgumentSnapshot {
 
     /** Returns null unless the value is described by its fields. */
     static DataClass dataClassOf(Object value, FieldJson json) {
-        Class<?> type = ClassUtils.getUserClass(value);
-        return value instanceof SpringProxy || !isValueClass(type, json) ? null : DATA_CLASSES.get(type).orElse(null);
+        return value instanceof SpringProxy ? null : dataClassOfType(ClassUtils.getUserClass(value), json);
+    }
+
+    static DataClass dataClassOfType(Class<?> type, FieldJson json) {
+        return type.isInterface() || !isValueClass(type, json) ? null : DATA_CLASSES.get(type).orElse(null);
+    }
+
+    /** A bean carries no data of a request. */
+    static boolean isBean(Class<?> type) {
+        return SpringProxy.class.isAssignableFrom(type) || AnnotatedElementUtils.hasAnnotation(type, Component.class);
     }
 
     static List<DataClass.Member> membersOf(Class<?> type) {
@@ -263,7 +276,7 @@ public final class ArgumentSnapshot {
         ArgumentSubstitutes.Substitute substitute =
                 needsReading ? null : ArgumentSubstitutes.substitute(value.getClass(), FieldJson.JSON);
         if (substitute == null) {
-            if (compared) {
+            if (compared && !isBean(value.getClass())) {
                 skippedTypes.add(value.getClass().getName());
             }
             return "?";

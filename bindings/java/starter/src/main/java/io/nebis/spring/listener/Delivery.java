@@ -96,6 +96,19 @@ public abstract class Delivery {
         return false;
     }
 
+    /** Returns whether the listener must acknowledge the message on its channel. */
+    boolean needsAnswerOnChannel() {
+        return false;
+    }
+
+    /** The listener has moved its consumer to this offset of a partition such as "orders-0". */
+    void sought(String partition, long offset) { }
+
+    /** Returns whether such a move will deliver the message again. */
+    boolean isRewound() {
+        return false;
+    }
+
     /** Returns whether the exception is how applications refuse a message of this broker. */
     boolean isRefusal(Throwable failure) {
         return false;

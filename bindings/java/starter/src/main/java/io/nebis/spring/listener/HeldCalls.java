@@ -11,16 +11,16 @@ import java.util.WeakHashMap;
 import java.util.function.BooleanSupplier;
 
 /**
- * The refusals of calls whose records wait for an operator. A container reads such a record in place of calling its
+ * The refusals of calls whose records wait for an outcome. A container watches such a record in place of calling its
  * listener again, which would repeat what the listener does outside the protected method.
  */
 final class HeldCalls {
     /** One refused call. */
-    record Held(IdempotentException refusal, BooleanSupplier isUnknown) {
+    record Held(IdempotentException refusal, BooleanSupplier isHeld) {
         /** Without the store, the call would have no answer either. */
         boolean remains() {
             try {
-                return isUnknown.getAsBoolean();
+                return isHeld.getAsBoolean();
             } catch (NativeException unavailable) {
                 return true;
             }
@@ -30,8 +30,8 @@ final class HeldCalls {
     private final Map<IdempotentException, BooleanSupplier> byRefusal =
             Collections.synchronizedMap(new WeakHashMap<>());
 
-    void add(IdempotentException refusal, BooleanSupplier isUnknown) {
-        byRefusal.put(refusal, isUnknown);
+    void add(IdempotentException refusal, BooleanSupplier isHeld) {
+        byRefusal.put(refusal, isHeld);
     }
 
     /** Returns the call whose refusal has caused a listener's failure. */

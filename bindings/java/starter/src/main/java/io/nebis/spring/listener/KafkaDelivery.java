@@ -22,6 +22,7 @@ final class KafkaDelivery extends Delivery {
 
     private final KafkaSubscription subscription;
     private final ConsumerRecord<?, ?> record;
+    private boolean isRewound;
 
     KafkaDelivery(KafkaSubscription subscription, ConsumerRecord<?, ?> record, boolean resent) {
         super(subscription, resent);
@@ -44,6 +45,18 @@ final class KafkaDelivery extends Delivery {
     @Override
     void park(List<Header> added) throws Exception {
         subscription.deadLetters().park(partition(), record.offset(), added);
+    }
+
+    @Override
+    void sought(String partition, long offset) {
+        if (partition().toString().equals(partition)) {
+            isRewound = offset <= record.offset();
+        }
+    }
+
+    @Override
+    boolean isRewound() {
+        return isRewound;
     }
 
     @Override

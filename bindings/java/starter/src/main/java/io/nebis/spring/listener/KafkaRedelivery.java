@@ -120,6 +120,7 @@ final class KafkaRedelivery extends ContainerSetup {
             return;
         }
         adapter.keepFromErrorHandler(subscriptions);
+        adapter.beans().forEach(KafkaSeeks::watch);
         RecordInterceptor<Object, Object> own = Objects.requireNonNullElse((RecordInterceptor<Object, Object>)
                 KafkaFields.RECORD_INTERCEPTOR.get(container), (record, consumer) -> record);
         var setup = new KafkaSubscription.Setup(container, subscriptions, own, adapter.hasErrorHandler()

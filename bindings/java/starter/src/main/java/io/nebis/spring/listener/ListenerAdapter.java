@@ -4,6 +4,7 @@ package io.nebis.spring.listener;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.aop.support.AopUtils;
@@ -24,15 +25,22 @@ final class ListenerAdapter {
     }
 
     List<ListenerMethod> protectedMethods(Subscriptions subscriptions) {
+        return handlers().flatMap(handler -> subscriptions.methodsOf(handler.getBean()).stream().filter(one ->
+                one.method().equals(AopUtils.getMostSpecificMethod(handler.getMethod(), one.targetClass())))).toList();
+    }
+
+    Stream<Object> beans() {
+        return handlers().map(HandlerMethod::getBean);
+    }
+
+    private Stream<HandlerMethod> handlers() {
         Object called = fields.handler().get(adapter);
         List<Object> handlers = new ArrayList<>();
         handlers.add(fields.singleMethod().get(called));
         if (fields.methods().get(fields.delegatingHandler().get(called)) instanceof List<?> several) {
             handlers.addAll(several);
         }
-        return handlers.stream().filter(Objects::nonNull).map(HandlerMethod.class::cast)
-                .flatMap(handler -> subscriptions.methodsOf(handler.getBean()).stream().filter(one -> one.method()
-                        .equals(AopUtils.getMostSpecificMethod(handler.getMethod(), one.targetClass())))).toList();
+        return handlers.stream().filter(Objects::nonNull).map(HandlerMethod.class::cast);
     }
 
     /** Returns whether the annotation names an error handler. */

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.listener;
 
+import io.nebis.spring.IdempotentException;
+import io.nebis.spring.json.Accessors;
 import io.nebis.spring.json.Supertypes;
 import io.nebis.spring.rpc.EntryPoint;
 import io.nebis.spring.rpc.ReplyingInvocation;
+import io.nebis.spring.support.Transactions;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
@@ -11,6 +14,10 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.springframework.aop.ProxyMethodInvocation;
@@ -21,14 +28,21 @@ import org.springframework.messaging.support.GenericMessage;
 import org.springframework.util.ClassUtils;
 
 /**
- * A method that can give its message back without throwing: with a nack, or with a status such as RECONSUME_LATER.
+ * A method that can give its message back without throwing: with a nack, a seek, or a status such as RECONSUME_LATER.
  * That is a failure for its record. The broker still gets the nack, and the method's transaction still commits.
+ * A method that gives no answer may have failed, or may acknowledge later, so Nebis does not acknowledge for it.
  */
 public final class ManualListener implements EntryPoint {
-    private static final Set<String> ACKNOWLEDGERS = Set.of("com.rabbitmq.client.Channel",
-            "org.springframework.kafka.support.Acknowledgment", "jakarta.jms.Session",
-            "org.springframework.pulsar.listener.Acknowledgement", "org.apache.pulsar.client.api.Consumer",
-            "io.awspring.cloud.sqs.listener.Visibility");
+    private static final String KAFKA_CONSUMER = "org.apache.kafka.clients.consumer.Consumer";
+    /** A listener gets one of these only in manual mode. */
+    private static final Set<String> ACKNOWLEDGMENTS = Set.of("org.springframework.kafka.support.Acknowledgment",
+            "org.springframework.pulsar.listener.Acknowledgement",
+            "io.awspring.cloud.sqs.listener.acknowledgement.Acknowledgement");
+    private static final Set<String> ACKNOWLEDGERS = Stream.concat(ACKNOWLEDGMENTS.stream(), Stream.of(KAFKA_CONSUMER,
+            "com.rabbitmq.client.Channel", "jakarta.jms.Session", "org.apache.pulsar.client.api.Consumer",
+            "io.awspring.cloud.sqs.listener.Visibility")).collect(Collectors.toUnmodifiableSet());
+    private static final Pattern ACKS = Pattern.compile("acknowledge.*|basicAck|commitSync|commitAsync");
+    private static final Set<String> SEEKERS = Set.of("org.springframework.kafka.listener.ConsumerSeekAware");
     private static final Set<String> NACKS = Set.of("basicNack", "basicReject", "basicRecover", "nack", "recover",
             "rollback", "negativeAcknowledge", "reconsumeLater", "reconsumeLaterAsync");
     /** With zero seconds, they return an SQS message to its queue. */
@@ -40,17 +54,28 @@ public final class ManualListener implements EntryPoint {
     private static final String WATCH = ManualListener.class.getName();
 
     private final Class<?>[] types;
+    /** Null unless a container calls the method itself. */
+    private final Class<?> listenerClass;
 
-    private ManualListener(Method method) {
+    private ManualListener(Method method, boolean isListener) {
         types = method.getParameterTypes();
+        listenerClass = isListener ? method.getDeclaringClass() : null;
     }
 
     /** Returns null unless the method can give a message back. Only a listener's headers are examined. */
-    public static EntryPoint of(Method method, boolean isListener) {
-        boolean canNack = Arrays.stream(method.getParameterTypes())
-                .anyMatch(type -> isAcknowledger(type) || isListener && HEADER_CARRIERS.contains(type.getName()));
-        return canNack || ListenerResults.acknowledgment(method.getReturnType()) != null ? new ManualListener(method)
-                : null;
+    public static EntryPoint of(Method method, Class<?> targetClass, boolean isListener) {
+        boolean canNack = isListener && Supertypes.include(targetClass, SEEKERS)
+                || Arrays.stream(method.getParameterTypes()).anyMatch(type -> isAcknowledger(type)
+                        || isListener && HEADER_CARRIERS.contains(type.getName()));
+        return canNack || ListenerResults.acknowledgment(method.getReturnType()) != null
+                ? new ManualListener(method, isListener) : null;
+    }
+
+    /** Returns the refusal for a duplicate of a message that its listener has left {@link #isUnanswered}. */
+    public static IdempotentException unanswered() {
+        return new IdempotentException(Nack.PROBLEM, "the listener has run for this message, but had not acknowledged "
+                + "it when it returned. If its work is done, discard the message. Otherwise purge its record, and "
+                + "resend it", 0, null, null);
     }
 
     @Override
@@ -61,7 +86,7 @@ public final class ManualListener implements EntryPoint {
     /** The container gets what the method has returned, because an exception would settle the message again. */
     @Override
     public Object serve(MethodInvocation call, MethodInterceptor protectedCall) throws Throwable {
-        Watch watch = new Watch();
+        Watch watch = new Watch(listenerClass);
         Object[] arguments = call.getArguments().clone();
         Arrays.setAll(arguments, i -> watch.argument(types[i], arguments[i]));
         ((ProxyMethodInvocation) call).setArguments(arguments);
@@ -92,9 +117,15 @@ public final class ManualListener implements EntryPoint {
         return watchOf(call).outcomeOf(returned);
     }
 
+    @Override
+    public boolean isUnanswered(MethodInvocation call) {
+        Watch watch = watchOf(call);
+        return watch.hasReturned && watch.needsAnswer && !watch.isAnswered && watch.nack == null;
+    }
+
     /** A resumed request has no message. */
     private static Watch watchOf(MethodInvocation call) {
-        return ((ProxyMethodInvocation) call).getUserAttribute(WATCH) instanceof Watch watch ? watch : new Watch();
+        return ((ProxyMethodInvocation) call).getUserAttribute(WATCH) instanceof Watch watch ? watch : new Watch(null);
     }
 
     private static boolean isAcknowledger(Class<?> type) {
@@ -103,8 +134,17 @@ public final class ManualListener implements EntryPoint {
 
     /** What one call has done with its message. */
     private static final class Watch {
+        private final Class<?> listenerClass;
+        private final Delivery delivery = Delivery.CURRENT.get();
         private volatile Nack nack;
         private volatile Object returned;
+        private volatile boolean needsAnswer;
+        private volatile boolean isAnswered;
+        private volatile boolean hasReturned;
+
+        Watch(Class<?> listenerClass) {
+            this.listenerClass = listenerClass;
+        }
 
         Object argument(Class<?> declared, Object value) {
             if (value == null) {
@@ -119,15 +159,23 @@ public final class ManualListener implements EntryPoint {
         }
 
         Object acknowledger(Object target) {
+            needsAnswer |= listenerClass != null && (Supertypes.include(target.getClass(), ACKNOWLEDGMENTS)
+                    || delivery != null && delivery.needsAnswerOnChannel());
             ClassLoader loader = target.getClass().getClassLoader();
             return Proxy.newProxyInstance(loader, ClassUtils.getAllInterfacesForClass(target.getClass(), loader),
                     new Acknowledger(target, this));
         }
 
         Object outcomeOf(Object value) {
-            if (nack == null && ListenerResults.asksForRedelivery(value)) {
+            boolean isRewound = delivery != null && delivery.isRewound();
+            if (nack == null && (isRewound || ListenerResults.asksForRedelivery(value))) {
                 nack = new Nack(true);
             }
+            // The container answers for a future, and a listener may answer in a callback of its commit.
+            if (needsAnswer && (value instanceof CompletionStage || Transactions.hasCallbackOf(listenerClass))) {
+                isAnswered = true;
+            }
+            hasReturned = true;
             if (nack == null) {
                 return value;
             }
@@ -146,6 +194,16 @@ public final class ManualListener implements EntryPoint {
             }
             boolean isNack = NACKS.contains(method.getName())
                     || VISIBILITY_CHANGES.contains(method.getName()) && Objects.equals(last, 0);
+            if ("seek".equals(method.getName()) && KAFKA_CONSUMER.equals(method.getDeclaringClass().getName())) {
+                isNack = watch.delivery == null; // the offsets of a batch are not known
+                if (!isNack) {
+                    watch.delivery.sought(arguments[0].toString(),
+                            (Long) (last instanceof Long ? last : Accessors.call(last, "offset")));
+                }
+            }
+            if (ACKS.matcher(method.getName()).matches()) {
+                watch.isAnswered = true;
+            }
             if (isNack && watch.nack == null) {
                 watch.nack = new Nack(!Boolean.FALSE.equals(last));
             }

@@ -22,6 +22,7 @@ public final class MessageWait {
             "org.springframework.pulsar.listener.", "org.apache.pulsar.client.impl.", "io.awspring.cloud.sqs.listener.",
             "org.springframework.data.redis.stream.", "org.apache.rocketmq.client.impl.consumer.",
             "org.apache.rocketmq.client.java.impl.consumer.");
+    private static final List<String> HOLDS = List.of("outcome-unknown", "handler-failed", "unfinished", "stopped");
     /** It outlasts the lease of a process that has died, and is below Kafka's default max.poll.interval.ms. */
     private static final Duration MAX_WAIT = Duration.ofMinutes(2);
 
@@ -30,7 +31,7 @@ public final class MessageWait {
     private final long start = System.nanoTime();
 
     /**
-     * {@code isHeld} reads whether the call's record is UNKNOWN, and is null if a retry could settle that record.
+     * {@code isHeld} finds out whether another call would still get no answer. It is null if only that call can tell.
      * {@code subscriptions} is null without the listeners' auto-configuration.
      */
     public MessageWait(Subscriptions subscriptions, BooleanSupplier isHeld) {
@@ -43,10 +44,7 @@ public final class MessageWait {
         if (subscriptions == null) {
             return false;
         }
-        Redelivery redelivery = subscriptions.redeliveryOf(answer);
-        if (redelivery == Redelivery.HOLD && isHeld != null && "outcome-unknown".equals(answer.getProblem())) {
-            subscriptions.heldCalls().add(answer, isHeld);
-        }
+        noteIfHeld(answer);
         if (Transactions.isActive()) {
             return false;
         }
@@ -54,8 +52,16 @@ public final class MessageWait {
         if (pause != null) {
             return pause.test(answer);
         }
-        return redelivery == Redelivery.WAIT && System.nanoTime() - start < MAX_WAIT.toNanos() && isBelowContainer()
-                && Redelivery.pause(Redelivery.PAUSE_MILLIS, () -> !subscriptions.isClosing());
+        return subscriptions.redeliveryOf(answer) == Redelivery.WAIT && System.nanoTime() - start < MAX_WAIT.toNanos()
+                && isBelowContainer() && Redelivery.pause(Redelivery.PAUSE_MILLIS, () -> !subscriptions.isClosing());
+    }
+
+    /** Lets the container watch the record in place of calling its listener again. */
+    public void noteIfHeld(IdempotentException answer) {
+        if (subscriptions != null && isHeld != null && HOLDS.contains(answer.getProblem())
+                && subscriptions.redeliveryOf(answer) == Redelivery.HOLD) {
+            subscriptions.heldCalls().add(answer, isHeld);
+        }
     }
 
     private static boolean isBelowContainer() {

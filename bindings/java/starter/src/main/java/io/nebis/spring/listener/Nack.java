@@ -5,13 +5,15 @@ import io.nebis.spring.IdempotentException;
 
 /** The failure of a listener that has given its message back, and has returned. Records hold this class's name. */
 final class Nack extends IdempotentException {
+    /** The C API parks a message that fails with this problem type. */
+    static final String PROBLEM = "nacked";
+
     private static final long serialVersionUID = 1L;
 
     private final boolean requeues;
 
-    /** The C API parks a message whose record has this problem type. */
     Nack(boolean requeues) {
-        super("nacked", "the listener has given its message back to the broker", 0, null, null);
+        super(PROBLEM, "the listener has given its message back to the broker", 0, null, null);
         this.requeues = requeues;
     }
 

@@ -79,6 +79,11 @@ final class RabbitDelivery extends Delivery {
     }
 
     @Override
+    boolean needsAnswerOnChannel() {
+        return received.container().isManual();
+    }
+
+    @Override
     boolean isRefusal(Throwable failure) {
         return Causes.of(failure).anyMatch(cause -> cause instanceof AmqpRejectAndDontRequeueException
                 || cause instanceof ImmediateAcknowledgeAmqpException);

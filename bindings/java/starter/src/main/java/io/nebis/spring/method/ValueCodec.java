@@ -33,6 +33,8 @@ public final class ValueCodec {
     private static final String ENTITY = "Nebis-Entity";
     /** Absent if the body is the application's JSON. */
     public static final Header BY_FIELDS = new Header("Nebis-Format", "fields");
+    /** For a value in either form that the first caller got masked. Release 0.8.0 would not mask it, and refuses it. */
+    private static final Header UNADVISED = new Header(BY_FIELDS.name(), "unadvised");
     private static final String OWN_HEADERS = "Nebis-";
     private static final long DEFAULT_MAX_RESPONSE_BYTES = 256 * 1024;
     /** The part of max-response-bytes that is left for the status and the headers. */
@@ -103,6 +105,14 @@ public final class ValueCodec {
         }
         return new Response(entity == null ? 200 : entity.status(), headers,
                 body == null ? EMPTY : encodeBody(body, headers));
+    }
+
+    /** Marks an encoded value that no caller may get before the application's advice has seen it. */
+    public static Response asUnadvised(Response encoded) {
+        List<Header> headers = new ArrayList<>(encoded.headers());
+        headers.remove(BY_FIELDS);
+        headers.add(UNADVISED);
+        return new Response(encoded.status(), headers, encoded.body());
     }
 
     /** Returns whether a duplicate would get the same data. Throws if it could not read the stored value at all. */
@@ -195,7 +205,7 @@ public final class ValueCodec {
 
     private Object decodeBody(Response stored) throws IOException {
         String format = stored.header(BY_FIELDS.name());
-        if (format != null && !format.equals(BY_FIELDS.value())) {
+        if (format != null && !format.equals(BY_FIELDS.value()) && !format.equals(UNADVISED.value())) {
             throw new IOException("the value has a format that this release does not know; upgrade this instance");
         }
         if (FieldJson.wrote(stored.body())) {

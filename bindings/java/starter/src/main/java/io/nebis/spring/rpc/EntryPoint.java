@@ -40,6 +40,11 @@ public interface EntryPoint {
         return false;
     }
 
+    /** Returns whether a listener has returned, and has neither acknowledged its message nor given it back. */
+    default boolean isUnanswered(MethodInvocation call) {
+        return false;
+    }
+
     /** Returns the reply that stands although the method or its advice has thrown since, or null. */
     default Object replyDespite(MethodInvocation call, Throwable failure) {
         return null;

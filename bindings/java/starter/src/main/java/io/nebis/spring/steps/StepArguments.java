@@ -5,8 +5,10 @@ import io.nebis.jni.Header;
 import io.nebis.jni.Response;
 import io.nebis.jni.Result;
 import io.nebis.spring.IdempotentInvocation;
+import io.nebis.spring.checks.StartupChecks;
 import io.nebis.spring.json.ArgumentChanges;
 import io.nebis.spring.json.ArgumentSnapshot;
+import io.nebis.spring.json.DeclaredTypes;
 import io.nebis.spring.json.FieldJson;
 import io.nebis.spring.key.ExpressionKey;
 import io.nebis.spring.method.IdempotentMethod;
@@ -18,6 +20,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
+import org.springframework.core.ResolvableType;
 
 /** Hashes the arguments of one step for the engine to compare, and stores the step's changes to them with its value. */
 public final class StepArguments {
@@ -42,6 +45,13 @@ public final class StepArguments {
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException(e.getMessage().replaceFirst("^keyExpression", "arguments"), e);
         }
+        json.addApplicationPackage(method.targetClass().getPackageName());
+        for (int i = 0; named == null && i < method.method().getParameterCount(); i++) {
+            DeclaredTypes.findUncompared(ResolvableType.forMethodParameter(method.method(), i, method.targetClass()),
+                    json).ifPresent(type -> {
+                        throw new IllegalArgumentException(uncompared(type.getName()));
+                    });
+        }
     }
 
     public ArgumentChanges watch(Object[] arguments) {
@@ -51,11 +61,16 @@ public final class StepArguments {
     public String digest(IdempotentInvocation invocation, StepCall call) {
         ArgumentSnapshot compared = named == null ? call.changes().before()
                 : new ArgumentSnapshot(named.stream().map(expression -> expression.value(invocation)).toArray(), json);
-        if (!compared.skippedTypes().isEmpty()) {
-            warnOnce("has arguments that a retry cannot compare; name those that count in `arguments`",
-                    compared.skippedTypes().toString());
+        if (!compared.skippedTypes().isEmpty() && named == null) {
+            throw StartupChecks.refusal(method.method(), uncompared(String.join(", ", compared.skippedTypes())), null);
         }
         return compared.digest();
+    }
+
+    private static String uncompared(String type) {
+        return "the step's arguments have a " + type + ", which Nebis cannot compare, so a retry with another one "
+                + "would get the first result. Name the values that count, as in arguments = {\"#order.id\", "
+                + "\"#amount\"}. Open requests resume only if you name all parameters in their order";
     }
 
     public Result withChanges(Result success, ArgumentChanges changes, int maxResponseBytes) {

@@ -22,6 +22,12 @@ public final class Transactions {
             return () -> outcome.committed;
         }
 
+        static boolean hasCallbackOf(Class<?> type) {
+            return TransactionSynchronizationManager.isSynchronizationActive()
+                    && TransactionSynchronizationManager.getSynchronizations().stream()
+                            .anyMatch(callback -> callback.getClass().getNestHost() == type.getNestHost());
+        }
+
         @Override
         public void afterCompletion(int status) {
             committed = status == STATUS_COMMITTED;
@@ -32,6 +38,11 @@ public final class Transactions {
 
     public static boolean isActive() {
         return PRESENT && TransactionSynchronizationManager.isActualTransactionActive();
+    }
+
+    /** Returns whether code of this class has registered a callback with the present transaction. */
+    public static boolean hasCallbackOf(Class<?> type) {
+        return isActive() && Outcome.hasCallbackOf(type);
     }
 
     /** Returns a test of whether the present transaction has committed. Without a transaction, it is true. */

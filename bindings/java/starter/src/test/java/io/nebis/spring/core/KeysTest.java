@@ -17,6 +17,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -176,11 +177,28 @@ class KeysTest {
     }
 
     @Test
-    void argumentsHaveLimits() {
-        Login cycle = new Login("a");
-        cycle.next = new Login("b");
+    void objectsThatReferToEachOtherAreComparedByTheirFields() {
+        assertThat(keys.any(cycleOf("a", "b"))).isEqualTo(keys.any(cycleOf("a", "b")))
+                .isNotEqualTo(keys.any(cycleOf("a", "c")));
+        assertThat(keys.any(Set.of(cycleOf("a", "b")))).isEqualTo(keys.any(Set.of(cycleOf("a", "b"))));
+    }
+
+    private static Login cycleOf(String first, String second) {
+        Login cycle = new Login(first);
+        cycle.next = new Login(second);
         cycle.next.next = cycle;
-        assertProblem("misconfigured", () -> keys.any(cycle));
+        return cycle;
+    }
+
+    @Test
+    void argumentsHaveLimits() {
+        Login chain = new Login("a");
+        Login last = chain;
+        for (int depth = 0; depth < 1100; depth++) {
+            last.next = new Login("b");
+            last = last.next;
+        }
+        assertProblem("misconfigured", () -> keys.any(chain));
         assertProblem("body-too-large", () -> keys.any("x".repeat(2_000_000)));
     }
 

@@ -1,17 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.nebis.spring.Idempotent;
 import io.nebis.spring.IdempotentStep;
+import java.io.InputStream;
 import java.util.List;
 import java.util.Map;
+import java.util.function.LongSupplier;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.annotation.EnableAsync;
+import org.springframework.web.client.RestTemplate;
 
 /** Steps that stop the start. */
 class StepChecksTest {
@@ -112,6 +116,92 @@ class StepChecksTest {
     void protectedCallsWithinOneBeanAreAccepted() {
         try (var context = Contexts.inMemory(SelfInjected.class).run()) {
             context.getBean(SelfInjected.class).checkout("order");
+        }
+    }
+
+    record Upload(String name, List<InputStream> parts) { }
+
+    static class TakesStream {
+        @IdempotentStep("charge")
+        public void charge(Upload upload) { }
+    }
+
+    static class TakesLibraryObject {
+        @IdempotentStep("charge")
+        public void charge(RestTemplate request) { }
+    }
+
+    static class TakesFunction {
+        @IdempotentStep("charge")
+        public void charge(LongSupplier amount) { }
+    }
+
+    static class NamesArguments {
+        @IdempotentStep(value = "charge", arguments = "#upload.name")
+        public void charge(Upload upload) { }
+    }
+
+    static class TakesAnything {
+        @IdempotentStep("charge")
+        public String charge(Object amount) {
+            return "charged";
+        }
+    }
+
+    static class PassesAnything {
+        @Autowired
+        private TakesAnything bank;
+
+        @Idempotent(bizType = "checkout", scope = "public", steps = "charge", keyExpression = "#order")
+        public String checkout(String order, boolean asFunction) {
+            return bank.charge(asFunction ? (LongSupplier) () -> 5 : List.of(5, bank));
+        }
+    }
+
+    @Test
+    void aStepMustNameItsArgumentsIfOneCannotBeCompared() {
+        Map.of(TakesStream.class, InputStream.class, TakesLibraryObject.class, RestTemplate.class,
+                TakesFunction.class, LongSupplier.class).forEach((bean, type) ->
+                assertThatThrownBy(() -> Contexts.inMemory(bean, Shop.class).run())
+                        .hasMessageContaining("have a " + type.getName() + ", which Nebis cannot compare"));
+        Contexts.inMemory(NamesArguments.class, Shop.class).run().close();
+    }
+
+    @Test
+    void suchAnArgumentIsRefusedAtTheCallIfItsTypeHidesIt() {
+        try (var context = Contexts.inMemory(TakesAnything.class, PassesAnything.class).run()) {
+            PassesAnything shop = context.getBean(PassesAnything.class);
+            assertThatThrownBy(() -> shop.checkout("a", true)).hasStackTraceContaining("which Nebis cannot compare");
+            assertThat(shop.checkout("b", false)).isEqualTo("charged");
+        }
+    }
+
+    record Reply(String code) { }
+
+    static class AnswersOddly {
+        @IdempotentStep(value = "charge", failureExpression = "#result.code.startsWith('E')")
+        public Reply charge(String code) {
+            return new Reply(code);
+        }
+    }
+
+    static class PassesCode {
+        @Autowired
+        private AnswersOddly bank;
+
+        @Idempotent(bizType = "checkout", scope = "public", steps = "charge", keyExpression = "#order")
+        public Reply checkout(String order, String code) {
+            return bank.charge(code);
+        }
+    }
+
+    @Test
+    void aValueOnWhichTheFailureExpressionFailsLeavesItsStepUnknown() {
+        try (var context = Contexts.inMemory(AnswersOddly.class, PassesCode.class).run()) {
+            PassesCode shop = context.getBean(PassesCode.class);
+            assertThat(shop.checkout("a", "OK")).isEqualTo(new Reply("OK"));
+            assertThatThrownBy(() -> shop.checkout("b", null)).hasMessageContaining("cannot be evaluated");
+            Contexts.assertProblem("outcome-unknown", () -> shop.checkout("b", null));
         }
     }
 }

@@ -60,7 +60,7 @@ class ArgumentSnapshotTest {
     void whatIsNotDataIsLeftOutAndNotRead() {
         ByteArrayInputStream stream = new ByteArrayInputStream(new byte[3]);
         Object[] arguments = {stream, new RestTemplate(), (Runnable) () -> { }};
-        assertThat(new ArgumentSnapshot(arguments, json).skippedTypes()).hasSize(2);
+        assertThat(new ArgumentSnapshot(arguments, json).skippedTypes()).hasSize(3);
         assertThat(stream.available()).isEqualTo(3);
     }
 

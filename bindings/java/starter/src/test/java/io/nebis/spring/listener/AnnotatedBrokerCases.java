@@ -8,12 +8,14 @@ import static org.awaitility.Awaitility.await;
 import com.rabbitmq.client.Channel;
 import io.nebis.jni.NativeEngine;
 import io.nebis.spring.Idempotent;
+import io.nebis.spring.IdempotentOutcomeResolver;
 import io.nebis.spring.boot.Applications;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
@@ -32,6 +34,7 @@ import org.springframework.kafka.support.Acknowledgment;
 import org.springframework.kafka.support.KafkaHeaders;
 import org.springframework.messaging.Message;
 import org.springframework.messaging.handler.annotation.Header;
+import org.springframework.stereotype.Component;
 import org.springframework.transaction.annotation.Transactional;
 
 /** What the containers of {@code @KafkaListener} and {@code @RabbitListener} have in common. */
@@ -86,6 +89,39 @@ abstract class AnnotatedBrokerCases extends BrokerCases {
         }
     }
 
+    /** Catches a failure, and gives no answer. */
+    static class Silent {
+        @Autowired
+        Effects effects;
+
+        @KafkaListener(topics = "${destination}")
+        @Idempotent(bizType = "consume", shared = true)
+        public void onKafka(String message, Acknowledgment answer) {
+            if (handles(message)) {
+                answer.acknowledge();
+            }
+        }
+
+        @RabbitListener(queues = "${destination}")
+        @Idempotent(bizType = "consume", shared = true)
+        public void onRabbit(String message, Channel channel, @Header(AmqpHeaders.DELIVERY_TAG) long tag)
+                throws IOException {
+            if (handles(message)) {
+                channel.basicAck(tag, false);
+            }
+        }
+
+        private boolean handles(String message) {
+            try {
+                effects.handle(message);
+                return true;
+            } catch (IllegalStateException failure) {
+                effects.givenUp.add(message);
+                return false;
+            }
+        }
+    }
+
     @Lazy
     static class Late {
         @Autowired
@@ -118,6 +154,37 @@ abstract class AnnotatedBrokerCases extends BrokerCases {
         @Idempotent(bizType = "consume", keyExpression = "#p0", scope = "public", recordExpireHours = 24)
         public void pay(String order) {
             effects.handle(order);
+        }
+    }
+
+    static class AskedPayments extends Payments {
+        @Override
+        @Idempotent(bizType = "consume", keyExpression = "#p0", scope = "public", outcomeResolver = "bank")
+        public void pay(String order) {
+            super.pay(order);
+        }
+    }
+
+    @Component("bank")
+    static class Bank implements IdempotentOutcomeResolver {
+        final AtomicInteger questions = new AtomicInteger();
+        volatile boolean knows;
+
+        @Override
+        public Finding resolve(Question question) {
+            questions.incrementAndGet();
+            return knows && question.arguments().equals(List.of("a")) ? Finding.didNotHappen() : Finding.unknown();
+        }
+    }
+
+    static class PaymentsInSteps extends Payments {
+        @Autowired
+        RabbitBeans.Steps steps;
+
+        @Override
+        @Idempotent(bizType = "consume", keyExpression = "#p0", scope = "public", steps = "handle")
+        public void pay(String order) {
+            steps.handle(order);
         }
     }
 
@@ -222,6 +289,38 @@ abstract class AnnotatedBrokerCases extends BrokerCases {
         }
     }
 
+    /** The broker delivers the message again when the next instance starts. */
+    private void failWithoutAnswer(ConfigurableApplicationContext context) {
+        failOnce("a");
+        send("a");
+        await().atMost(PATIENCE).until(() -> effects.givenUp.contains("a"));
+        context.close();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aMessageWithoutAnAnswerOrAWriteRunsAgain(boolean withNebis) {
+        String enabled = "nebis.idempotent.enabled=" + withNebis;
+        failWithoutAnswer(startWithDatabase(Silent.class, enabled));
+        try (var context = start(listening(Silent.class, RabbitBeans.Transactions.class).properties(MANUAL), enabled,
+                "nebis.idempotent.effects=database")) {
+            awaitDone("a");
+            assertThat(context.isRunning()).isTrue();
+        }
+    }
+
+    @Test
+    void aMessageWithoutAnAnswerAfterAPossibleEffectIsParked() throws Exception {
+        failWithoutAnswer(start(listening(Silent.class), MANUAL));
+        try (var context = start(listening(Silent.class), MANUAL)) {
+            awaitParked("rejected");
+            send("b", "b");
+            awaitAnswers(context, "replayed", 2);
+            awaitDone("b");
+            awaitParked("rejected");
+        }
+    }
+
     @Test
     void aContainerThatIsRegisteredLateKnowsIdsAndParks() throws Exception {
         loseReplyOf("a");
@@ -270,6 +369,36 @@ abstract class AnnotatedBrokerCases extends BrokerCases {
             await().atMost(PATIENCE).until(() -> storeRequests(context) >= before + 5);
             assertThat(context.getBean(Fees.class).booked).containsExactly("a");
             operate("records settle --operation consume --did-not-happen --confirm 1");
+            awaitDone("a");
+            assertThat(context.getBean(Fees.class).booked).containsExactly("a", "a");
+        }
+    }
+
+    @Test
+    void aListenerIsNotRepeatedWhileTheResolverOfItsServiceDoesNotKnow() {
+        loseReplyOf("a");
+        try (var context = start(listening(FeeListener.class, AskedPayments.class, Bank.class))) {
+            assertThatThrownBy(() -> context.getBean(Payments.class).pay("a")).hasMessage("the connection broke");
+            Bank bank = context.getBean(Bank.class);
+            send("a");
+            await().atMost(PATIENCE).until(() -> bank.questions.get() >= 4);
+            assertThat(context.getBean(Fees.class).booked).containsExactly("a");
+            bank.knows = true;
+            awaitDone("a");
+            assertThat(context.getBean(Fees.class).booked).containsExactly("a", "a");
+        }
+    }
+
+    @Test
+    void aListenerIsNotRepeatedWhileAStepOfItsServiceIsHeld() throws Exception {
+        loseReplyOf("a");
+        try (var context = start(listening(FeeListener.class, PaymentsInSteps.class, RabbitBeans.Steps.class))) {
+            send("a");
+            await().atMost(PATIENCE).until(effects.nextRun::isEmpty);
+            double before = storeRequests(context);
+            await().atMost(PATIENCE).until(() -> storeRequests(context) >= before + 15);
+            assertThat(context.getBean(Fees.class).booked).containsExactly("a");
+            operate("records settle --operation consume.handle --did-not-happen --confirm 1");
             awaitDone("a");
             assertThat(context.getBean(Fees.class).booked).containsExactly("a", "a");
         }

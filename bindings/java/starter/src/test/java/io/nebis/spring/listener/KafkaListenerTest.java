@@ -18,6 +18,7 @@ import java.util.Map;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -30,6 +31,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.autoconfigure.kafka.KafkaAutoConfiguration;
@@ -39,6 +42,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.kafka.annotation.KafkaHandler;
 import org.springframework.kafka.annotation.KafkaListener;
 import org.springframework.kafka.annotation.RetryableTopic;
+import org.springframework.kafka.listener.ConsumerSeekAware;
 import org.springframework.kafka.listener.DefaultAfterRollbackProcessor;
 import org.springframework.kafka.listener.DefaultErrorHandler;
 import org.springframework.kafka.listener.KafkaListenerErrorHandler;
@@ -155,6 +159,42 @@ class KafkaListenerTest extends AnnotatedBrokerCases {
         }
     }
 
+    static class Seeks {
+        @Autowired
+        Effects effects;
+
+        @KafkaListener(topics = "${destination}")
+        @Idempotent(bizType = "consume")
+        public void on(ConsumerRecord<String, String> record, Consumer<?, ?> consumer) {
+            try {
+                effects.handle(record.value());
+            } catch (IllegalStateException failure) {
+                consumer.seek(new TopicPartition(record.topic(), record.partition()), record.offset());
+            }
+        }
+    }
+
+    static class SeeksByCallback implements ConsumerSeekAware {
+        @Autowired
+        Effects effects;
+        private ConsumerSeekCallback seeks;
+
+        @Override
+        public void registerSeekCallback(ConsumerSeekCallback callback) {
+            seeks = callback;
+        }
+
+        @KafkaListener(topics = "${destination}")
+        @Idempotent(bizType = "consume")
+        public void on(ConsumerRecord<String, String> record) {
+            try {
+                effects.handle(record.value());
+            } catch (IllegalStateException failure) {
+                seeks.seek(record.topic(), record.partition(), record.offset());
+            }
+        }
+    }
+
     @BeforeEach
     void createTopic() throws Exception {
         admin.createTopics(List.of(new NewTopic(destination, 1, (short) 1))).all().get();
@@ -223,6 +263,18 @@ class KafkaListenerTest extends AnnotatedBrokerCases {
     void duplicatesAtOtherOffsetsAreAcknowledgedInManualMode() {
         assertDuplicatesAreAcknowledged(with(ManualListener.class, NoRetries.class), "replayed",
                 "spring.kafka.listener.ack-mode=manual");
+    }
+
+    @ParameterizedTest
+    @ValueSource(classes = {Seeks.class, SeeksByCallback.class})
+    void aSeekBackAfterAPossibleEffectIsParkedUntilItIsSettled(Class<?> listener) throws Exception {
+        failOnce("a");
+        try (var context = start(with(listener))) {
+            send("a");
+            operate("records settle --did-not-happen " + awaitParked("outcome-unknown").get(0));
+            awaitDone("a");
+            assertThat(context.isRunning()).isTrue();
+        }
     }
 
     @Test

@@ -109,6 +109,11 @@ final class Apps {
 
     /** Returns a Dubbo consumer with its own connections. */
     static <T> T consumer(FrameworkModel framework, Class<T> type, String urls, Duration timeout, int retries) {
+        return reference(framework, type, urls, timeout, retries).get();
+    }
+
+    static <T> ReferenceConfig<T> reference(FrameworkModel framework, Class<T> type, String urls, Duration timeout,
+                                            int retries) {
         ApplicationModel application = framework.newApplication();
         ApplicationConfig config = new ApplicationConfig(application, "consumer");
         config.setQosEnable(false);
@@ -120,6 +125,6 @@ final class Apps {
         reference.setScope("remote");
         reference.setTimeout((int) timeout.toMillis());
         reference.setRetries(retries);
-        return reference.get();
+        return reference;
     }
 }

@@ -17,6 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.apache.dubbo.config.ReferenceConfig;
 import org.apache.dubbo.config.annotation.DubboService;
 import org.apache.dubbo.config.spring.context.annotation.DubboComponentScan;
 import org.apache.dubbo.rpc.AsyncContext;
@@ -322,5 +323,21 @@ class DubboCallsTest {
         try (ConfigurableApplicationContext withoutNebis = start.apply(false)) {
             assertThat(Apps.localConsumer(withoutNebis, Caches.class).clear("prices")).isEqualTo("prices");
         }
+    }
+
+    private static <T> T broadcasting(Class<T> type) {
+        ReferenceConfig<T> reference = Apps.reference(CONSUMERS, type, url + ";" + url, Apps.PATIENCE, 0);
+        reference.setCluster("broadcast");
+        return reference.get();
+    }
+
+    @Test
+    void aConsumersBroadcastIsRefusedOnlyByAProtectedMethod() {
+        work = () -> "done";
+        Orders orders = broadcasting(Orders.class);
+        attach("X-Order-Key", order);
+        assertThatThrownBy(() -> orders.place(order))
+                .hasMessageContaining("OrderService.place(): with cluster = \"broadcast\"");
+        assertThat(broadcasting(StockApi.class).deduct(order, 1, 1)).isEqualTo("done");
     }
 }

@@ -34,9 +34,15 @@ import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.cloud.context.environment.EnvironmentChangeEvent;
+import org.springframework.cloud.stream.binder.Binder;
+import org.springframework.cloud.stream.binder.Binding;
+import org.springframework.cloud.stream.binder.ConsumerProperties;
+import org.springframework.cloud.stream.binder.DefaultBinding;
+import org.springframework.cloud.stream.binder.ProducerProperties;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.messaging.Message;
+import org.springframework.messaging.MessageChannel;
 import org.springframework.messaging.support.MessageBuilder;
 import org.springframework.stereotype.Component;
 import org.springframework.transaction.annotation.Transactional;
@@ -75,6 +81,21 @@ class OtherEntryPointsTest {
         @Bean
         Consumer<String> charges(Bank bank) {
             return bank::charge;
+        }
+    }
+
+    /** It consumes nothing. */
+    @Component("otherBinder")
+    static class OtherBinder implements Binder<MessageChannel, ConsumerProperties, ProducerProperties> {
+        @Override
+        public Binding<MessageChannel> bindConsumer(String name, String group, MessageChannel channel,
+                                                    ConsumerProperties properties) {
+            return new DefaultBinding<>(name, group, channel, null);
+        }
+
+        @Override
+        public Binding<MessageChannel> bindProducer(String name, MessageChannel channel, ProducerProperties unused) {
+            return new DefaultBinding<>(name, channel, null);
         }
     }
 
@@ -192,6 +213,17 @@ class OtherEntryPointsTest {
                 .hasMessageContainingAll("The binding 'likes-in-0' would drop", "Bank.charge()",
                         "spring.cloud.stream.rabbit.bindings.likes-in-0.consumer.auto-bind-dlq=true",
                         "spring.cloud.stream.bindings.charges-in-0.group=");
+    }
+
+    @Test
+    void aBindingOfAnotherBinderNeedsAnErrorHandler() {
+        List<Class<?>> beans = List.of(Likes.class, OtherBinder.class);
+        String function = "spring.cloud.function.definition=likes";
+        String binder = "spring.cloud.stream.bindings.likes-in-0.binder=otherBinder";
+        String handler = "spring.cloud.stream.bindings.likes-in-0.error-handler-definition=";
+        assertThatThrownBy(() -> startStream(beans, function, binder))
+                .hasMessageContainingAll("The binding 'likes-in-0' would drop", handler);
+        startStream(beans, function, binder, handler + "keep").close();
     }
 
     @ParameterizedTest
