@@ -1,5 +1,6 @@
 CREATE TABLE account (id int PRIMARY KEY, name text, cents int);;
 CREATE TABLE ledger (entry int);;
+CREATE TABLE journal (entry int) ENGINE = MyISAM;;
 CREATE TABLE inbox (id int PRIMARY KEY);;
 CREATE TABLE audited (id int PRIMARY KEY, cents int);;
 /*M! CREATE SEQUENCE ids */;;

@@ -1,4 +1,5 @@
 CREATE SCHEMA writes AUTHORIZATION app;;
+CREATE EXTENSION dblink SCHEMA writes;;
 -- Policies do not apply to a superuser.
 SET ROLE app;;
 CREATE TABLE account (id int PRIMARY KEY, name text, cents int);;
@@ -55,6 +56,8 @@ INSERT INTO numbered VALUES (1, 1);;
 CREATE TABLE guarded AS SELECT 1 AS id;;
 ALTER TABLE guarded ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;;
 CREATE POLICY logged ON guarded USING (pay(id) > 0);;
+CREATE FUNCTION pay_elsewhere(link text) RETURNS text LANGUAGE sql
+    AS $$ SELECT dblink_exec(link, 'INSERT INTO writes.ledger VALUES (1)') $$;;
 CREATE FUNCTION fail(code text) RETURNS int LANGUAGE plpgsql AS $$
 BEGIN
     PERFORM pay(1);

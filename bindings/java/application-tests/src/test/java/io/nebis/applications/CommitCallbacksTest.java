@@ -4,6 +4,7 @@ package io.nebis.applications;
 import static io.nebis.applications.App.assertProblem;
 import static io.nebis.applications.App.assertReplays;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.nebis.spring.Idempotent;
 import io.nebis.spring.IdempotentContext;
@@ -161,8 +162,8 @@ class CommitCallbacksTest {
     void aLostReplyDuringTheCommitHoldsTheKeyAndNamesTheException() {
         send(app, "/external", key, () -> publish(app, new BeforeCommit(CommitCallbacksTest::loseReply)));
         assertProblem("outcome-unknown", send(app, "/external", key, () -> seen.add("paid again")));
-        assertThat(app.bean(IdempotentOperator.class).find("external", key).get(0).cause())
-                .contains("IllegalStateException");
+        await().atMost(App.PATIENCE).untilAsserted(() -> assertThat(app.bean(IdempotentOperator.class)
+                .find("external", key).get(0).cause()).contains("IllegalStateException"));
         assertThat(seen).isEmpty();
     }
 

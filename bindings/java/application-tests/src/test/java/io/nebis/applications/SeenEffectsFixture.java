@@ -161,8 +161,9 @@ abstract class SeenEffectsFixture {
             exchange.close();
         });
         bank.start();
-        protectedApp = start(List.of(Beans.class, Orders.class, Bank.class), true);
-        withoutNebis = start(List.of(Beans.class, Orders.class, Bank.class), false);
+        List<Class<?>> beans = List.of(Beans.class, Orders.class, Bank.class, SeenClientsTest.Gateway.class);
+        protectedApp = start(beans, true);
+        withoutNebis = start(beans, false);
         protectedApp.bean(JdbcTemplate.class).execute("CREATE TABLE IF NOT EXISTS seen_rows (entry VARCHAR(64))");
     }
 

@@ -98,20 +98,6 @@ class SeenEffectsTest extends SeenEffectsFixture {
         assertRepeatedOnlyWithoutNebis(method, () -> onExecutor(() -> post("builder", Map.of())).join());
     }
 
-    @Test
-    void aTaskThatOutlastsAFailureCannotWriteBesideTheRetry() {
-        CompletableFuture<Void> retried = new CompletableFuture<>();
-        List<CompletableFuture<Void>> tasks = new CopyOnWriteArrayList<>();
-        fail("atomic", () -> tasks.add(onExecutor(() -> {
-            retried.join();
-            write(key);
-        })));
-        assertThat(retry("atomic", () -> onExecutor(() -> write(key)).join())).isNull();
-        retried.complete(null);
-        assertThatThrownBy(tasks.get(0)::join).hasStackTraceContaining("its retry would repeat the effect");
-        assertThat(rows()).isOne();
-    }
-
     @ParameterizedTest
     @ValueSource(strings = {"plain", "atomic", "marking", "steps"})
     void aTaskThatOutlastsASuccessIsLeftAlone(String method) {

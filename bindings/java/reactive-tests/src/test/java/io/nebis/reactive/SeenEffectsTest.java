@@ -9,15 +9,23 @@ import io.nebis.spring.IdempotentCalls;
 import io.nebis.spring.IdempotentException;
 import io.nebis.spring.IdempotentMonos;
 import io.nebis.spring.IdempotentStep;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.context.annotation.Import;
 import org.springframework.r2dbc.core.DatabaseClient;
+import org.springframework.scheduling.concurrent.ThreadPoolTaskExecutor;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RestController;
+import org.springframework.web.client.RestTemplate;
 import org.springframework.web.reactive.function.client.WebClient;
 import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
 
 /** No retry of a Mono repeats an effect that Nebis has seen. */
 class SeenEffectsTest {
@@ -36,7 +44,28 @@ class SeenEffectsTest {
 
     @Import(Partner.class)
     static class Orders {
+        private final WebClient web = WebClient.create();
+        private final RestTemplate template = new RestTemplate();
         @Autowired Partner steps;
+        @Autowired ThreadPoolTaskExecutor pool;
+
+        @Idempotent(bizType = "seenMonoCalls", effects = "database", keyExpression = "#id", scope = "public",
+                recordExpireHours = 24, failureExpression = "none")
+        public Mono<String> charge(String id, String how, String url) {
+            Runnable post = () -> template.postForLocation(url, "5");
+            Mono<?> query = App.bean(DatabaseClient.class).sql("select 1").fetch().one();
+            Mono<?> blocking = Mono.fromRunnable(post).subscribeOn(Schedulers.boundedElastic());
+            Mono<?> call = switch (how) {
+                case "field" -> web.post().uri(url).bodyValue("5").retrieve().toBodilessEntity().onErrorComplete();
+                case "task" -> Mono.fromFuture(CompletableFuture.runAsync(post, pool));
+                case "task of an operator" -> query.doOnNext(row -> pool.execute(post));
+                case "exempt task" -> IdempotentMonos.withoutEffect(query.doOnNext(row -> pool.execute(post)));
+                case "task without effect" -> query.doOnNext(row -> pool.execute(() -> { }));
+                case "exempt" -> IdempotentMonos.withoutEffect(blocking);
+                default -> query.then(blocking);
+            };
+            return call.then(Mono.defer(() -> Work.run(id)));
+        }
 
         @Idempotent(bizType = "seenMonoSteps", keyExpression = "#id", scope = "public", steps = "save",
                 recordExpireHours = 24)
@@ -55,11 +84,32 @@ class SeenEffectsTest {
     }
 
     @Test
+    void aClientInAFieldATaskAndABlockingCallAreSeen() {
+        String url = "http://127.0.0.1:" + App.port() + "/partner";
+        assertThat(Stream.of("field", "task", "task of an operator", "blocking").map(how -> retryOfCharge(how, url)))
+                .containsOnly("outcome-unknown");
+        assertThat(Stream.of("exempt", "exempt task", "task without effect").map(how -> retryOfCharge(how, url)))
+                .containsOnly("ran");
+    }
+
+    @Test
+    void aRefusedConnectionIsNoEffect() throws IOException {
+        try (Socket bound = new Socket()) {
+            bound.bind(new InetSocketAddress("127.0.0.1", 0));
+            assertThat(retryOfCharge("field", "http://127.0.0.1:" + bound.getLocalPort())).isEqualTo("ran");
+        }
+    }
+
+    @Test
     void aWriteStopsARequestOnlyOutsideItsSteps() {
         Function<String, Mono<String>> place = App.bean(Orders.class)::place;
         assertThat(retry(place, Mono.empty())).isEqualTo("ran");
         assertThat(retry(place, IdempotentMonos.withoutEffect(insert()))).isEqualTo("ran");
         assertThat(retry(place, insert())).isEqualTo("outcome-unknown");
+    }
+
+    private static String retryOfCharge(String how, String url) {
+        return retry(id -> App.bean(Orders.class).charge(id, how, url), Mono.empty());
     }
 
     private static Mono<Long> insert() {

@@ -13,8 +13,8 @@ public final class IdempotentMonos {
      * {@link IdempotentContext#withoutEffect} describes.
      */
     public static <T> Mono<T> withoutEffect(Mono<T> work) {
-        return work.contextWrite(context -> context.<Object>getOrDefault(IdempotentContext.class, null)
-                instanceof ReactiveAttempt attempt ? attempt.withoutEffect(context) : context);
+        return Mono.deferContextual(context -> context.<Object>getOrDefault(IdempotentContext.class, null)
+                instanceof ReactiveAttempt attempt ? attempt.withoutEffect(work) : work);
     }
 
     /** Returns a Mono whose protected calls need no caller, as {@link IdempotentJob} describes. */

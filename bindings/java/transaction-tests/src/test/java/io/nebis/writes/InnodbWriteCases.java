@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.nebis.spring.effects.LastingWrites;
 import java.sql.CallableStatement;
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Types;
 import java.util.List;
@@ -43,6 +45,32 @@ abstract class InnodbWriteCases extends JudgedCases {
                 "insert ignore into inbox values (1)", "select * from balances", "select count(*) from account"))
                 .extracting(sql -> afterRefusal(requests::plain, sql(sql)))
                 .containsExactly(Retry.REPLAYED, Retry.REPLAYED, Retry.RUNS, Retry.RUNS));
+    }
+
+    @Test
+    void aViewThatWritesIsAnEffectForAUserWhoCannotReadIt() {
+        judge.execute("create user viewer@'127.0.0.1' identified by 'viewer-secret'");
+        judge.execute("grant select on writes.* to viewer@'127.0.0.1'");
+        try {
+            RecordingPool.withLogin("viewer", "viewer-secret", () -> {
+                learnAsAtStart();
+                assertThat(List.of("select * from paying", "select cents from nested", "select * from balances"))
+                        .extracting(sql -> afterException(requests::plain, sql(sql)))
+                        .containsExactly(Retry.UNKNOWN, Retry.UNKNOWN, Retry.RUNS);
+            });
+        } finally {
+            learnAsAtStart();
+        }
+    }
+
+    @Test
+    void aRollbackDoesNotUndoAWriteToATableWithoutTransactions() {
+        for (Method method : transactionalMethods()) {
+            assertThat(afterException(method, sql("insert into journal values (1)"))).isEqualTo(Retry.UNKNOWN);
+            assertThat(afterException(method, sql("insert into ledger select entry from journal",
+                    "delete from journal where entry = 9"))).isEqualTo(Retry.RUNS);
+        }
+        assertThat(judge.queryForObject("select count(*) from journal", int.class)).isEqualTo(3);
     }
 
     @Test
@@ -144,6 +172,13 @@ abstract class InnodbWriteCases extends JudgedCases {
         assertThat(List.of("insert into account (id) values (1) on duplicate key update id = id",
                 "update account set cents = cents where id = 1"))
                 .extracting(sql -> afterRefusal(requests::plain, sql(sql))).containsOnly(Retry.REPLAYED);
+    }
+
+    private void learnAsAtStart() {
+        jdbc.execute((Connection connection) -> {
+            LastingWrites.learn(connection);
+            return null;
+        });
     }
 
     private void assertRollbackIsNoticed(Method method) {

@@ -63,6 +63,37 @@ class PostgresWritesTest extends JudgedCases {
     }
 
     @Test
+    void aRollbackDoesNotUndoAWriteThroughALink() {
+        String[] server = System.getenv("NEBIS_TEST_POSTGRES").split(":");
+        String link = "'host=%s port=%s dbname=postgres user=app password=app-secret'".formatted(server[0], server[1]);
+        int before = ledgerRows();
+        assertThat(List.of("select dblink_exec(%s, 'insert into writes.ledger values (1)')", "select pay_elsewhere(%s)",
+                "select * from dblink(%s, 'select 1') as remote (one int)"))
+                .extracting(sql -> afterException(requests::atomic, sql(sql.formatted(link))))
+                .containsExactly(Retry.UNKNOWN, Retry.UNKNOWN, Retry.RUNS);
+        assertThat(ledgerRows()).isEqualTo(before + 2);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', value = {
+        "create operator writes.@@@ (rightarg = int, function = writes.charged) | select @@@ 1",
+        "create cast (int as writes.receipt) with function writes.charged(int) | select cast(1 as receipt)",
+        "create domain writes.paid as int check (writes.charged(value) is not null) | select cast(1 as paid)"})
+    void aFunctionThatNoStatementNamesIsFollowed(String definition, String statement) {
+        judge.execute("create type writes.receipt as (entry int)");
+        try {
+            judge.execute("create function writes.charged(int) returns writes.receipt language sql "
+                    + "as 'insert into writes.ledger values (1) returning entry'");
+            judge.execute(definition);
+            int before = ledgerRows();
+            assertThat(afterException(requests::plain, sql(statement))).isEqualTo(Retry.UNKNOWN);
+            assertThat(ledgerRows()).isEqualTo(before + 1);
+        } finally {
+            judge.execute("drop type writes.receipt cascade");
+        }
+    }
+
+    @Test
     void anErrorOfTheDriverUndoesNothing() {
         assertThat(afterException(requests::plain, () ->
                 assertThatThrownBy(() -> jdbc.queryForList("insert into ledger values (1)")).rootCause()

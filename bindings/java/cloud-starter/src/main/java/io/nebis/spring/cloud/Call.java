@@ -36,6 +36,10 @@ final class Call {
     private boolean waiting;
     private long waitingSince;
     private boolean ended;
+    /** The key depends on a body with the present time. */
+    private boolean isStamped;
+    /** The service has answered that the call had no effect. */
+    private boolean isDeclined;
 
     /** Throws if the enclosing method must not make this call. */
     Call(Destination destination, Origin origin, UnaryOperator<String> headers) {
@@ -76,6 +80,7 @@ final class Call {
         if (key == null) {
             key = isNamed() ? origin.keys().named(destination, name) : origin.keys()
                     .next(destination, needsBody() ? Digests.ofBody(contentType, body) : "", origin.ordered());
+            isStamped = needsBody() && !origin.ordered() && !origin.context().isStep() && TimeStamps.areIn(body);
             if (ended) {
                 key.release().run();
             }
@@ -110,6 +115,7 @@ final class Call {
             LOG.warn("{} differs from an earlier one with its key (request id {}). Send the same body in each attempt, "
                     + "and give calls whose order changes a {} header.", destination, requestId, OutgoingCalls.NAME);
         }
+        isDeclined = reply.isDeclined();
         end(reply.failed());
         return null;
     }
@@ -124,7 +130,8 @@ final class Call {
         if (!ended && failed && key != null) {
             key.release().run();
         }
-        if (!ended && !failed && key != null && origin.calling() != null && origin.context().isWindowed()) {
+        boolean mayHaveActed = !ended && key != null && !isDeclined;
+        if (mayHaveActed && origin.calling() != null && (isStamped || origin.context().isWindowed())) {
             origin.calling().calledWithNewKey(describe());
         }
         ended = true;

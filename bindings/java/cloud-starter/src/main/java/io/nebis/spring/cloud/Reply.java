@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
  * @param retryAfter the header, or null
  * @param failed whether the status or an envelope reports a failure, or the body is cut off
  */
-record Reply(int status, String problem, String retryAfter, boolean replayed, boolean failed) {
+record Reply(int status, String problem, String retryAfter, boolean replayed, boolean failed, boolean cutOff) {
     /** A longer body is neither a problem document nor the envelope of a failure. */
     static final int MAX_BYTES = 64 * 1024;
 
@@ -38,7 +38,7 @@ record Reply(int status, String problem, String retryAfter, boolean replayed, bo
         String problem = word.find() ? word.group(1) : "";
         boolean unfinished = status == 503 && "true".equals(headers.apply(UnfinishedRequest.HEADER));
         return new Reply(status, unfinished ? "unfinished" : problem, headers.apply("Retry-After"),
-                "true".equals(headers.apply("Idempotency-Replayed")), failed);
+                "true".equals(headers.apply("Idempotency-Replayed")), failed, cutOff);
     }
 
     static boolean isJson(String contentType) {
@@ -49,6 +49,11 @@ record Reply(int status, String problem, String retryAfter, boolean replayed, bo
     boolean isInProgress() {
         return "in-progress".equals(problem) || "fenced-off".equals(problem) || "unfinished".equals(problem)
                 || problem.isEmpty() && status == 409 && retryAfter != null;
+    }
+
+    /** After any other error of a server or a proxy, the call may have had its effect. */
+    boolean isDeclined() {
+        return status >= 400 && status < 500 || "not-executed".equals(problem) || status < 400 && failed && !cutOff;
     }
 
     boolean isUnknown() {

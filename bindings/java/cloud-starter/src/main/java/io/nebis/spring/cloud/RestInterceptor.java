@@ -81,9 +81,18 @@ final class RestInterceptor implements ClientHttpRequestInterceptor, Ordered {
             throws IOException {
         Destination destination = services.find(null, request.getMethod().name(), request.getURI().toString());
         if (destination == null) {
-            ChangingCalls.before(request);
             return execution.execute(request, body);
         }
+        Runnable restore = ChangingCalls.alreadyReported();
+        try {
+            return send(destination, request, body, execution);
+        } finally {
+            restore.run();
+        }
+    }
+
+    private static ClientHttpResponse send(Destination destination, HttpRequest request, byte[] body,
+            ClientHttpRequestExecution execution) throws IOException {
         WithKey resent = RESENDING.get();
         if (resent != null && resent.getRequest() == request) {
             return execution.execute(resent, body);

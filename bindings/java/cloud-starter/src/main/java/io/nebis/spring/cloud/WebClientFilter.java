@@ -10,13 +10,12 @@ import org.springframework.core.io.buffer.DataBufferLimitException;
 import org.springframework.http.HttpHeaders;
 import org.springframework.web.reactive.function.client.ClientRequest;
 import org.springframework.web.reactive.function.client.ClientResponse;
-import org.springframework.web.reactive.function.client.ExchangeFilterFunction;
 import org.springframework.web.reactive.function.client.ExchangeFunction;
 import reactor.core.publisher.Mono;
 import reactor.util.context.ContextView;
 
 /** Protects WebClient's calls without blocking. It runs first, so it sees the service id. */
-final class WebClientFilter implements ExchangeFilterFunction {
+final class WebClientFilter implements WebClientWatcher.Filter {
     /** The request attribute for where the request was assembled. Every subscription sees the same value. */
     static final String ORIGIN = Origin.class.getName();
 

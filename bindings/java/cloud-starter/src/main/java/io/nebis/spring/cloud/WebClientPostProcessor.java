@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.cloud;
 
+import io.nebis.spring.calls.WebClientWatcher;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.web.reactive.function.client.WebClient;
 
@@ -28,7 +29,7 @@ final class WebClientPostProcessor implements BeanPostProcessor {
     private void protect(WebClient.Builder builder) {
         builder.defaultRequest(request -> request.attribute(WebClientFilter.ORIGIN, Origin.current()));
         builder.filters(filters -> {
-            filters.removeIf(WebClientFilter.class::isInstance);
+            filters.removeIf(WebClientWatcher.Filter.class::isInstance);
             filters.add(0, new WebClientFilter(services));
         });
     }

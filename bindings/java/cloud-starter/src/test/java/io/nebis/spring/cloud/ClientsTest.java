@@ -12,6 +12,9 @@ import io.nebis.spring.NotExecutedException;
 import io.nebis.spring.OutcomeUnknownException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDateTime;
+import java.time.ZoneId;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -92,6 +95,27 @@ class ClientsTest extends ClientsFixture {
         assertThatThrownBy(() -> orders().form(order)).hasMessage("try again");
         assertThatThrownBy(() -> orders().form(order)).hasFieldOrPropertyWithValue("problem", "outcome-unknown");
         assertThat(Bank.keyPattern()).isEqualTo("ab");
+    }
+
+    @Test
+    void aWindowIsHeldAfterACallWhoseOutcomeIsNotKnown() {
+        Bank.answer(504, "{}");
+        work = () -> catchThrowable(() -> Kind.WEB.pay("tea"));
+        assertThatThrownBy(() -> orders().form(order)).hasMessage("try again");
+        assertThatThrownBy(() -> orders().form(order)).hasFieldOrPropertyWithValue("problem", "outcome-unknown");
+        assertThat(Bank.keyPattern()).isEqualTo("a");
+    }
+
+    @Test
+    void aBodyWithThePresentTimeHoldsTheKeyUnlessItsCallIsNamed() {
+        for (Object now : List.of(Instant.now(), LocalDateTime.now(ZoneId.of("Asia/Kolkata")),
+                System.currentTimeMillis())) {
+            order = UUID.randomUUID().toString();
+            attempt(() -> Kind.WEB.pay("tea at " + now, Map.of(OutgoingCalls.NAME, "tea")));
+            attempt(() -> Kind.WEB.pay("tea since 2020-01-01T10:00:00Z"));
+            attempt(() -> Kind.WEB.pay("tea at " + now));
+            assertThatThrownBy(() -> orders().attempt(order)).hasFieldOrPropertyWithValue("problem", "outcome-unknown");
+        }
     }
 
     @Test

@@ -12,16 +12,20 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
-/** Watches the application's HTTP clients, unless the cloud starter does. */
+/** Watches the application's HTTP clients. The cloud starter watches those of WebClient and Feign itself. */
 @AutoConfiguration(after = NebisEngineAutoConfiguration.class)
 @ConditionalOnBean(NativeEngine.class)
 public class CallsConfiguration {
     /** The name of a bean of the cloud starter. */
     public static final String CLOUD_STARTER = "nebisRestPostProcessor";
 
+    @Bean
+    static ClientsInFields nebisClientsInFields() {
+        return new ClientsInFields();
+    }
+
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(name = "org.springframework.web.client.RestClient")
-    @ConditionalOnMissingBean(name = CLOUD_STARTER)
     static class ForRest {
         @Bean
         static BeanPostProcessor nebisRestWatcher() {

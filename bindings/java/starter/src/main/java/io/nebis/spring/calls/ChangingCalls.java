@@ -3,11 +3,18 @@ package io.nebis.spring.calls;
 
 import io.nebis.spring.IdempotentCalls;
 import io.nebis.spring.support.CallingAttempt;
+import io.nebis.spring.support.Causes;
 import io.nebis.spring.support.EffectScope;
+import java.net.ConnectException;
+import java.net.NoRouteToHostException;
+import java.net.SocketTimeoutException;
 import java.net.URI;
+import java.net.UnknownHostException;
+import java.nio.channels.UnresolvedAddressException;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
+import javax.net.ssl.SSLHandshakeException;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpRequest;
 
@@ -15,6 +22,7 @@ import org.springframework.http.HttpRequest;
 public final class ChangingCalls {
     private static final Set<String> SAFE_METHODS = Set.of("GET", "HEAD", "OPTIONS", "TRACE");
     private static final String KEY = "Idempotency-Key";
+    private static final ThreadLocal<Boolean> IS_REPORTED = new ThreadLocal<>();
 
     private ChangingCalls() { }
 
@@ -27,17 +35,36 @@ public final class ChangingCalls {
         before(EffectScope.current(), EffectScope.isExempt(), method, host, hasHeader);
     }
 
-    /** The same for a request of RestClient or RestTemplate. */
-    public static void before(HttpRequest request) {
-        before(request.getMethod().name(), hostOf(request.getURI()), in(request.getHeaders()));
+    /** The cloud starter has reported the call that this thread sends, until the result is run. */
+    public static Runnable alreadyReported() {
+        Boolean before = IS_REPORTED.get();
+        IS_REPORTED.set(true);
+        return () -> IS_REPORTED.set(before);
     }
 
-    static void before(CallingAttempt attempt, boolean isExempt, String method, String host,
+    /** Reports a request of RestClient or RestTemplate. Run the result if it was not sent. */
+    static Runnable before(HttpRequest request) {
+        return before(IS_REPORTED.get() == null ? EffectScope.current() : null, EffectScope.isExempt(),
+                request.getMethod().name(), hostOf(request.getURI()), in(request.getHeaders()));
+    }
+
+    static Runnable before(CallingAttempt attempt, boolean isExempt, String method, String host,
             Predicate<String> hasHeader) {
         boolean changes = attempt != null && !isSafe(method) && !hasHeader.test(IdempotentCalls.READ);
-        if (changes && (!isExempt || hasHeader.test(KEY))) {
-            attempt.beforeCall(host + " with " + method);
-        }
+        return changes && (!isExempt || hasHeader.test(KEY))
+                ? attempt.beforeEffect("the call to " + host + " with " + method) : CallingAttempt.UNCOUNTED;
+    }
+
+    /**
+     * Returns whether the client could not connect. That alone does not show that nothing was sent, because it may have
+     * followed a redirect or tried again. So it must not have begun to write the body either.
+     */
+    static boolean isFailureToConnect(Throwable failure) {
+        return Causes.of(failure).anyMatch(cause -> cause instanceof ConnectException
+                || cause instanceof UnknownHostException || cause instanceof UnresolvedAddressException
+                || cause instanceof NoRouteToHostException || cause instanceof SSLHandshakeException
+                || cause instanceof SocketTimeoutException
+                        && String.valueOf(cause.getMessage()).matches("(?is).*connect timed out.*"));
     }
 
     static String hostOf(URI address) {

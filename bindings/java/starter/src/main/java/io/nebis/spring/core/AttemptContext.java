@@ -51,10 +51,8 @@ interface AttemptContext extends IdempotentContext, StepCaller, CallingAttempt {
     }
 
     @Override
-    default void beforeCall(String destination) {
-        if (!results().outsideEffects().hasCommitted()) {
-            results().outsideEffects().beforeCall(destination);
-        }
+    default Runnable beforeEffect(String effect) {
+        return results().outsideEffects().hasCommitted() ? UNCOUNTED : results().outsideEffects().beforeEffect(effect);
     }
 
     @Override
@@ -64,6 +62,6 @@ interface AttemptContext extends IdempotentContext, StepCaller, CallingAttempt {
 
     @Override
     default void calledWithNewKey(String destination) {
-        results().outsideEffects().seen().addPast("the call to " + destination);
+        results().outsideEffects().seen().add(this, "the call to " + destination);
     }
 }

@@ -39,7 +39,6 @@ import io.nebis.spring.web.HttpValues;
 import io.nebis.spring.web.UnfinishedRequest;
 import java.util.Arrays;
 import java.util.List;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -97,6 +96,7 @@ final class AttemptResults {
         if (mayRepeatEffect && stepCall != null) {
             stepCall.checkRepeat(thrown);
         }
+        method.contract().staticClients().run();
         earlierEffect |= mayRepeatEffect;
         ran = true;
         markedNotExecuted = false;
@@ -298,13 +298,24 @@ final class AttemptResults {
         return decided;
     }
 
+    /** Decides, and finishes a blocking call. */
+    void finish(AttemptEnd end, boolean closesCall) {
+        try {
+            call.finish(decide(end).result());
+        } finally {
+            if (closesCall) {
+                call.close();
+            }
+        }
+    }
+
     /** Decides for these writes, whatever the attempt's own watch has seen. */
     DecidedEnd decide(AttemptEnd end, Writes known) {
         return encode(end, AttemptRules.decide(end.facts(), known));
     }
 
     Result afterFailedCommit(Result rolledBack) {
-        String effect = method.mayHold() ? outside.seen().first() : null;
+        String effect = method.mayHold() ? outside.conclude(true, null) : null;
         return effect == null ? rolledBack : naming(effect, rolledBack.with(Certainty.UNKNOWN));
     }
 
@@ -313,7 +324,7 @@ final class AttemptResults {
         Facts facts = end.facts();
         Decision decision = writes.decide(facts);
         boolean retryMayRun = AttemptRules.letsRetryRun(facts, decision);
-        String effect = outside.seen().conclude(retryMayRun, writes.repeatable(), endlessTasks());
+        String effect = outside.conclude(retryMayRun, writes.repeatable());
         if (retryMayRun && effect != null) {
             method.warnings().wouldRepeat(effect);
             decision = writes.decide(facts.with(Circumstance.SEEN_EFFECT, true));
@@ -331,12 +342,19 @@ final class AttemptResults {
                 : new DecidedEnd(decided.action(), naming(effect, decided.result()));
     }
 
-    /** A task cannot end while it decides, and one that its executor has rejected never runs. */
-    private int endlessTasks() {
-        Throwable failure = thrown;
-        boolean wasRejected = failure != null
-                && Causes.of(failure).anyMatch(RejectedExecutionException.class::isInstance);
-        return (SubmittedTask.isRunningFor(outside) ? 1 : 0) + (wasRejected ? 1 : 0);
+    /** Returns whether this end lets a retry run, unless a task that has not ended has an effect. */
+    boolean dependsOnTasks(AttemptEnd end) {
+        if (!outside.tasks().exist()) {
+            return false;
+        }
+        writes.resolve(dependsOnWrites(end));
+        return writes.repeatable() == null && AttemptRules.letsRetryRun(end.facts(), writes.preview(end.facts()));
+    }
+
+    /** Returns whether the action will run after the tasks. A step, and a value after steps, need the answer now. */
+    boolean postpone(AttemptEnd end, Runnable finish) {
+        boolean needsAnswer = stepCall != null || steps != null && end.facts().exit().isValue();
+        return !needsAnswer && dependsOnTasks(end) && outside.tasks().postpone(finish);
     }
 
     /** The text becomes the cause of the hold. A step's result also carries what its request has received. */

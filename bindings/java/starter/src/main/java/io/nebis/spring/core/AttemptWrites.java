@@ -66,12 +66,10 @@ final class AttemptWrites {
     /** Applies the rules to the present writes, and warns of what the application should change. */
     Decision decide(Facts ofExit) {
         if (watch == null) {
-            return AttemptRules.decide(ofExit, Writes.UNWATCHED);
+            return preview(ofExit);
         }
-        Writes writes = watch.writes();
-        boolean isTransient = ofExit.has(Circumstance.TRANSIENT_DATABASE_FAILURE) || watch.hasFailedTransiently();
-        Facts facts = ofExit.with(watch.progress()).with(Circumstance.TRANSIENT_DATABASE_FAILURE, isTransient);
-        Decision decision = AttemptRules.decide(facts, writes);
+        Facts facts = withWatched(ofExit);
+        Decision decision = AttemptRules.decide(facts, watch.writes());
         if (decision.reason() != Reason.EVIDENT) {
             method.warnings().examine(facts, decision, watch);
         }
@@ -79,6 +77,17 @@ final class AttemptWrites {
             LOG.warn("Operation '" + method.name() + "': the outcome is unknown, because " + problem());
         }
         return decision;
+    }
+
+    /** The same without the warnings. */
+    Decision preview(Facts ofExit) {
+        return watch == null ? AttemptRules.decide(ofExit, Writes.UNWATCHED)
+                : AttemptRules.decide(withWatched(ofExit), watch.writes());
+    }
+
+    private Facts withWatched(Facts ofExit) {
+        boolean isTransient = ofExit.has(Circumstance.TRANSIENT_DATABASE_FAILURE) || watch.hasFailedTransiently();
+        return ofExit.with(watch.progress()).with(Circumstance.TRANSIENT_DATABASE_FAILURE, isTransient);
     }
 
     private String problem() {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
+import io.nebis.spring.checks.ReachableCalls;
 import io.nebis.spring.effects.DeclaredEffects;
 import io.nebis.spring.effects.DoubtResolver;
 import io.nebis.spring.effects.R2dbcWatcher;
@@ -12,8 +13,9 @@ import io.nebis.spring.support.SuspendFunctions;
  * What is known about one method's effects.
  *
  * @param watchesWrites an attempt's writes are watched, and all of them can be seen
+ * @param staticClients must run before the method, so that its calls through static fields are seen
  */
-record EffectsContract(boolean watchesWrites, DoubtResolver resolver) {
+record EffectsContract(boolean watchesWrites, DoubtResolver resolver, Runnable staticClients) {
     /** Throws if the method promises to change only rows, and those cannot be watched. */
     static void check(IdempotentMethod method, Collaborators shared) {
         String obstacle = method.effects() == DeclaredEffects.DATABASE ? obstacle(method, shared) : null;
@@ -21,6 +23,7 @@ record EffectsContract(boolean watchesWrites, DoubtResolver resolver) {
             throw new IllegalArgumentException("it has effects = \"database\", but its writes cannot be watched: "
                     + obstacle + ". Change that, or use effects = \"external\"");
         }
+        new ReachableCalls(method, shared.beans()).checkClients();
         if (method.annotation().marksEffectStart()) {
             checkMark(method, shared);
         }
@@ -34,7 +37,8 @@ record EffectsContract(boolean watchesWrites, DoubtResolver resolver) {
     /** For an "external" method, the watch shows whether a rollback of the caller's transaction would lose its rows. */
     static EffectsContract of(IdempotentMethod method, Collaborators shared) {
         return new EffectsContract(method.effects() == DeclaredEffects.DATABASE || obstacle(method, shared) == null,
-                shared.beans().getBean(DoubtResolver.class));
+                shared.beans().getBean(DoubtResolver.class),
+                new ReachableCalls(method, shared.beans()).watchOfStaticClients());
     }
 
     private static void checkMark(IdempotentMethod method, Collaborators shared) {

@@ -37,6 +37,9 @@ public interface Execution {
     /** The method's own transaction has committed. Only its callbacks follow. */
     void committed();
 
+    /** Returns the attempt's tasks on Spring's executors. */
+    PendingTasks tasks();
+
     /** Runs {@link #proceed} and finishes the call with its value or exception; for a future, when it completes. */
     Object proceedAndFinish() throws Throwable;
 
@@ -67,7 +70,7 @@ public interface Execution {
     /** Decides for these writes, whatever the attempt's own watch has seen. */
     DecidedEnd decide(AttemptEnd end, Writes known);
 
-    /** Decides the result and finishes the call. It also closes a detached call. */
+    /** Decides the result and finishes the call. It closes a detached call, and may detach one for its tasks. */
     void finish(AttemptEnd end, TransactionEnd transaction);
 
     /** Returns true if the method itself has not started. It then no longer starts in this attempt. */

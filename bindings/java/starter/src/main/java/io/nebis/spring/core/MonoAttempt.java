@@ -32,7 +32,6 @@ import org.apache.commons.logging.LogFactory;
 import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.aop.interceptor.ExposeInvocationInterceptor;
 import reactor.core.publisher.Mono;
-import reactor.util.context.Context;
 import reactor.util.context.ContextView;
 
 /** A subscription that has claimed its key. It runs the method's Mono to its end, even if the subscriber cancels. */
@@ -86,7 +85,8 @@ final class MonoAttempt implements AttemptContext, ReactiveAttempt {
                 .then(Mono.error(() -> new OutcomeUnknownException("the caller cancelled its transaction")));
         Mono<Object> work = Mono.defer(this::proceed);
         ReactiveTransactions.isActive().flatMap(joined -> joined ? Mono.firstWithSignal(cancelled, work) : work)
-                .singleOptional().subscribe(value -> end(value.orElse(null), null), failure -> end(null, failure), null,
+                .singleOptional().subscribe(value -> MonoScope.outside(() -> end(value.orElse(null), null)),
+                        failure -> MonoScope.outside(() -> end(null, failure)), null,
                         subscription.context().put(IdempotentContext.class, this));
     }
 
@@ -106,9 +106,9 @@ final class MonoAttempt implements AttemptContext, ReactiveAttempt {
     }
 
     @Override
-    public Context withoutEffect(Context context) {
-        return context.put(ReactiveEffects.class, context.getOrDefault(ReactiveEffects.class, effects).withoutEffect())
-                .put(EffectScope.class, this);
+    public <T> Mono<T> withoutEffect(Mono<T> work) {
+        return MonoScope.subscribing(this, true, work).contextWrite(context -> context.put(EffectScope.class, this)
+                .put(ReactiveEffects.class, context.getOrDefault(ReactiveEffects.class, effects).withoutEffect()));
     }
 
     private Mono<Object> proceed() {
@@ -133,7 +133,7 @@ final class MonoAttempt implements AttemptContext, ReactiveAttempt {
         }
         boolean mayRun =
                 invocation.refusal() == null && (invocation.exchange() == null || invocation.exchange().mayRun());
-        Mono<Object> work = !mayRun ? Mono.empty() : AuthorizedMonoAdvice.asMono(() ->
+        Mono<Object> work = !mayRun ? Mono.empty() : MonoScope.of(this, () ->
                 subscription.caller().call(() -> target.invocableClone().proceed()));
         return Mono.defer(() -> {
             running.incrementAndGet();
@@ -234,7 +234,9 @@ final class MonoAttempt implements AttemptContext, ReactiveAttempt {
     private CompletableFuture<Result> decide(AttemptEnd end) {
         boolean matters = method.contract().watchesWrites() && results.dependsOnWrites(end);
         return (matters ? effects.resolveDoubtsLater() : Mono.<Void>empty()).toFuture()
-                .thenApply(resolved -> results.decide(end).result());
+                .thenCompose(resolved -> !results.dependsOnTasks(end) ? CompletableFuture.<Void>completedFuture(null)
+                        : results.outsideEffects().tasks().afterWait().thenRunAsync(() -> { }, subscription::resume))
+                .thenApply(settled -> results.decide(end).result());
     }
 
     private AttemptEnd endOf(Object value, Throwable failure, Supplier<Result> success) {

@@ -157,7 +157,7 @@ final class MonoCall {
     private void claimed(AsyncCall call) {
         Answer answer = call.call().answer();
         if (answer == null) {
-            new MonoAttempt(this, call).run();
+            MonoScope.outside(new MonoAttempt(this, call)::run);
             return;
         }
         Mono<Object> delivered = Mono.defer(() -> answer(call.call(), null));

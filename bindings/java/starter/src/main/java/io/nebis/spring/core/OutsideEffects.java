@@ -35,6 +35,7 @@ final class OutsideEffects implements AttemptsBeforeEffect.Attempt {
     private final NativeCall call;
     private final AttemptWrites writes;
     private final SeenEffects seen;
+    private final PendingTasks tasks;
     private final AtomicReference<Start> start;
     /** Identifies the request of a method with {@code marksEffectStart}, or is null. */
     private final Object request;
@@ -51,7 +52,8 @@ final class OutsideEffects implements AttemptsBeforeEffect.Attempt {
         this.writes = writes;
         this.method = method;
         this.call = call;
-        seen = new SeenEffects(method.name());
+        seen = new SeenEffects();
+        tasks = new PendingTasks(this, method);
         start = new AtomicReference<>(method.annotation().marksEffectStart() ? Start.PENDING : Start.STARTED);
     }
 
@@ -82,7 +84,7 @@ final class OutsideEffects implements AttemptsBeforeEffect.Attempt {
         }
         if (hadNoEffect && method.effects() != DeclaredEffects.DATABASE) {
             told.stream().filter(attempt -> attempt != this && told.remove(attempt))
-                    .forEach(attempt -> attempt.seen.withdraw());
+                    .forEach(attempt -> attempt.seen.withdrawAll(this));
         }
     }
 
@@ -90,19 +92,47 @@ final class OutsideEffects implements AttemptsBeforeEffect.Attempt {
         return seen;
     }
 
+    PendingTasks tasks() {
+        return tasks;
+    }
+
+    /** Returns whether a task could have an effect that counts. {@code isWatched} is about the task's writes. */
+    boolean dependsOnTask(boolean isWatched) {
+        return isWatched || !declaresEffects() || isBeforeEffect();
+    }
+
+    void pauseTasks() {
+        seen.pauseTasks();
+        call.closed().thenRun(seen::resumeTasks);
+    }
+
+    /** Returns what a retry would repeat, or null. {@code known} describes the attempt's own writes, or is null. */
+    String conclude(boolean retryMayRun, String known) {
+        if (!retryMayRun || known != null || !tasks.outlastWait()) {
+            return seen.conclude(known);
+        }
+        try {
+            seen.mark(writes::beforeSeenEffect); // without it, the task's markEffectStart() would throw
+        } catch (IllegalStateException | NativeException unmarked) {
+            LOG.debug("Operation '" + method.name() + "' is held without a mark", unmarked);
+        }
+        return seen.conclude("a task that was still running");
+    }
+
     /** The method's own transaction has committed. No retry of this method repeats what follows. */
     void committed() {
         hasCommitted = true;
+        seen.resumeTasks();
     }
 
     boolean hasCommitted() {
         return hasCommitted;
     }
 
-    /** Returns whether the request is complete, or the attempt has ended with a result that stands. */
+    /** Returns whether the request is complete, or the attempt has ended. */
     boolean isFinished() {
         boolean isComplete = writes.progress() != Progress.NOT_DECLARED && writes.progress() != Progress.INCOMPLETE;
-        return isComplete || call.closed().isDone() && !seen.isFreed();
+        return isComplete || call.closed().isDone();
     }
 
     @Override
@@ -139,10 +169,11 @@ final class OutsideEffects implements AttemptsBeforeEffect.Attempt {
         return start.compareAndExchange(Start.PENDING, Start.RULED_OUT) != Start.STARTED;
     }
 
-    void beforeCall(String destination) {
-        if (!declaresEffects() || isBeforeEffect()) {
-            start("the call to " + destination, affected(true));
-        }
+    /** Returns what takes the effect back. The marks stay. */
+    Runnable beforeEffect(String effect) {
+        List<OutsideEffects> counting =
+                !declaresEffects() || isBeforeEffect() ? start(effect, affected(true)) : List.of();
+        return () -> counting.forEach(attempt -> attempt.seen.withdrawOne(this));
     }
 
     /** {@code isBranch} says that the call is part of a global transaction which began below the method. */
@@ -163,14 +194,16 @@ final class OutsideEffects implements AttemptsBeforeEffect.Attempt {
 
     /**
      * Returns this attempt and its callers. {@code mayFollow} says that the effect may come after their work, as that
-     * of a task does. It then stops at the first one that is finished.
+     * of a task does. Those that are finished are then left out.
      */
     List<OutsideEffects> affected(boolean mayFollow) {
         List<OutsideEffects> attempts = new ArrayList<>(2);
-        boolean stops = mayFollow;
-        for (OutsideEffects next = this; next != null && !(stops && next.isFinished()); next = next.caller) {
-            attempts.add(next);
-            stops |= next.runsInCallersTask;
+        boolean skips = mayFollow;
+        for (OutsideEffects next = this; next != null; next = next.caller) {
+            if (!skips || !next.isFinished()) {
+                attempts.add(next);
+            }
+            skips |= next.runsInCallersTask;
         }
         return attempts;
     }
@@ -195,8 +228,9 @@ final class OutsideEffects implements AttemptsBeforeEffect.Attempt {
     /**
      * The effect counts only once all records have their marks, so a mark that fails frees the key. It is null for
      * a branch of a global transaction, which stands for it. Any effect inside one is taken for a branch.
+     * Returns the attempts for which it counts.
      */
-    private void start(String effect, List<OutsideEffects> attempts) {
+    private List<OutsideEffects> start(String effect, List<OutsideEffects> attempts) {
         boolean counts = effect != null && GlobalWrites.transaction() == null;
         for (OutsideEffects attempt : attempts) {
             attempt.checkNotRuledOut(attempt.start.get());
@@ -209,13 +243,16 @@ final class OutsideEffects implements AttemptsBeforeEffect.Attempt {
                 attempt.markRecord();
             }
         }
+        List<OutsideEffects> counting = new ArrayList<>(attempts.size());
         for (OutsideEffects attempt : attempts) {
             attempt.checkNotRuledOut(attempt.start.compareAndExchange(Start.PENDING, Start.STARTED));
-            if (counts && !attempt.declaresEffects() && !told.contains(attempt)) {
-                attempt.seen.add(effect);
+            if (counts && !attempt.declaresEffects()) {
+                attempt.seen.add(this, effect);
                 told.add(attempt);
+                counting.add(attempt);
             }
         }
+        return counting;
     }
 
     private void checkNotRuledOut(Start state) {

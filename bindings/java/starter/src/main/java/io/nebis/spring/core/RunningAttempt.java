@@ -195,6 +195,11 @@ final class RunningAttempt implements Execution, AttemptContext {
         results.outsideEffects().committed();
     }
 
+    @Override
+    public PendingTasks tasks() {
+        return results.outsideEffects().tasks();
+    }
+
     /** A record that commits with the method's transaction cannot wait for Spring to render the response. */
     private Result success(Object value) {
         if (exchange == null || method.returnsFuture()
@@ -291,13 +296,11 @@ final class RunningAttempt implements Execution, AttemptContext {
             exchange.whenRendered(sent -> finishWithResponse(sent, transaction));
             return;
         }
-        try {
-            call.finish(decide(end == NOT_RENDERED ? results.ofUndoneValue(returned, transaction)
-                    : end.after(transaction)).result());
-        } finally {
-            if (detached) {
-                call.close();
-            }
+        AttemptEnd last = end == NOT_RENDERED ? results.ofUndoneValue(returned, transaction) : end.after(transaction);
+        if (results.postpone(last, () -> results.finish(last, true))) {
+            detach();
+        } else {
+            results.finish(last, detached);
         }
     }
 

@@ -4,14 +4,16 @@ package io.nebis.spring.core;
 import io.nebis.spring.effects.Effects;
 import io.nebis.spring.effects.Writes;
 import io.nebis.spring.support.EffectScope;
+import io.nebis.spring.support.ExecutorHook;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * A task of one of Spring's executors, whose writes and calls count for the attempt that has submitted it. It does not
  * become the thread's attempt, because it may outlast that.
  */
-final class SubmittedTask implements EffectScope.Task, Runnable {
+final class SubmittedTask implements EffectScope.Task, ExecutorHook.Droppable {
     private final AttemptContext attempt;
     private final Runnable work;
     private final Thread submittingThread = Thread.currentThread();
@@ -20,6 +22,9 @@ final class SubmittedTask implements EffectScope.Task, Runnable {
     private final boolean isExempt = EffectScope.isExempt();
     /** Null unless its writes are watched. */
     private final Effects effects;
+    /** The attempts that do not free their keys before it has ended. */
+    private final List<OutsideEffects> waiting;
+    private final AtomicBoolean isQueued = new AtomicBoolean(true);
     /** The attempts that have been told of a write. Only the task's thread uses it. */
     private final List<OutsideEffects> marked = new ArrayList<>(0);
 
@@ -28,13 +33,16 @@ final class SubmittedTask implements EffectScope.Task, Runnable {
         this.work = work;
         EffectsContract contract = attempt.protectedMethod().contract();
         effects = contract.watchesWrites() && !isExempt ? new Effects(contract.resolver()) : null;
+        waiting = isExempt ? List.of()
+                : submitter().affected(true).stream().filter(one -> one.dependsOnTask(effects != null)).toList();
     }
 
     /** Runs on the submitting thread, as a {@code TaskDecorator}. */
     static Runnable decorate(Runnable work) {
         Object scope = EffectScope.current();
         OutsideEffects outside = OutsideEffects.of(scope);
-        if (outside == null || outside.isFinished() || scope instanceof AttemptContext && outside.hasCommitted()) {
+        if (outside == null || outside.affected(true).isEmpty()
+                || scope instanceof AttemptContext && outside.hasCommitted()) {
             return work;
         }
         SubmittedTask task = new SubmittedTask(
@@ -42,15 +50,13 @@ final class SubmittedTask implements EffectScope.Task, Runnable {
         if (!task.attempt.call().closed().isDone()) {
             task.attempt.attempt(); // keeps it readable after the call has closed
         }
-        if (!task.isExempt) {
-            outside.seen().taskSubmitted();
-        }
+        task.waiting.forEach(one -> one.seen().taskSubmitted());
         return task;
     }
 
     /** Returns whether this thread runs a task for which the attempt would wait. */
     static boolean isRunningFor(OutsideEffects outside) {
-        return EffectScope.current() instanceof SubmittedTask task && task.submitter() == outside && !task.isExempt;
+        return EffectScope.carried() instanceof SubmittedTask task && task.waiting.contains(outside);
     }
 
     OutsideEffects submitter() {
@@ -59,22 +65,31 @@ final class SubmittedTask implements EffectScope.Task, Runnable {
 
     @Override
     public void run() {
+        boolean isAwaited = isQueued.getAndSet(false);
         try {
             if (Thread.currentThread() == submittingThread && EffectScope.current() == submittingScope) {
                 work.run(); // the pool is full, so the work is part of the submitter's transaction
             } else {
-                EffectScope.runIn(this, isExempt ? () -> EffectScope.withoutEffect(work) : this::runWatched);
+                EffectScope.runIn(this, isExempt, this::runWatched);
             }
         } finally {
-            if (!isExempt) {
-                submitter().seen().taskEnded();
+            if (isAwaited) {
+                waiting.forEach(one -> one.seen().taskEnded());
             }
         }
     }
 
     @Override
+    public void dropped() {
+        if (isQueued.getAndSet(false)) {
+            waiting.forEach(one -> one.seen().taskEnded());
+        }
+    }
+
+    /** The scope of a Mono can reach another request's code, which must never get its keys. */
+    @Override
     public Object context() {
-        return submitter().isFinished() || submitter().seen().isFreed() ? null : attempt;
+        return submitter().isFinished() || attempt instanceof MonoAttempt ? null : attempt;
     }
 
     @Override
@@ -87,14 +102,14 @@ final class SubmittedTask implements EffectScope.Task, Runnable {
     }
 
     @Override
-    public void beforeCall(String destination) {
-        submitter().beforeCall(destination);
+    public Runnable beforeEffect(String effect) {
+        return submitter().beforeEffect(effect);
     }
 
     /** A "database" method may send a notice from a task, so the call is not refused. */
     @Override
     public void beforeKeyedCall(String destination) {
-        beforeCall(destination);
+        beforeEffect("the call to " + destination);
     }
 
     @Override

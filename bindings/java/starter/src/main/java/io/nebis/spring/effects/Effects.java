@@ -35,6 +35,7 @@ public final class Effects implements WriteWatch {
     private static final Log LOG = LogFactory.getLog(Effects.class);
     private static final ThreadLocal<Effects> CURRENT = new ThreadLocal<>();
 
+    volatile WatchedConnection lastSession;
     /** The transactions that have no watched connection. */
     private final Map<Object, Write> transactions = new IdentityHashMap<>(1);
     private final DoubtResolver resolver;

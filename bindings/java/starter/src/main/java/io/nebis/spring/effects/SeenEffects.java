@@ -2,70 +2,89 @@
 package io.nebis.spring.effects;
 
 import java.time.Duration;
-import java.util.concurrent.locks.Condition;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 
 /**
  * The effects that one attempt has had although it does not declare them, and its tasks that may still add one. Any
- * thread may call it. An effect either counts before the attempt frees its key, or it is refused.
+ * thread may call it. No task is stopped, so the key is not freed before all of them have ended.
  */
 public final class SeenEffects {
-    /** How long a failed attempt waits for its tasks. */
-    private static final Duration MAX_WAIT = Duration.ofSeconds(2);
+    /** How long a caller waits for the tasks of a failed attempt, and a task for its attempt's commit. */
+    public static final Duration SHORT_WAIT = Duration.ofSeconds(2);
+
     private static final String WRITE_OF_TASK = "a write on another thread";
 
-    private enum Phase { RUNNING, DECIDED, FREED }
+    /** The effects of one source, which the first of them names. */
+    private record Counted(String effect, int count) { }
 
-    private final String operation;
+    private record Commit(Thread thread, CompletableFuture<Void> ended) { }
+
     /** Not a monitor, because a mark waits for the store. */
     private final ReentrantLock lock = new ReentrantLock();
-    private final Condition taskEnded = lock.newCondition();
-    private volatile Phase phase = Phase.RUNNING;
-    private int count;
-    private String first;
+    private final Map<Object, Counted> effects = new LinkedHashMap<>(0);
+    private volatile Commit commit;
+    /** Completes when the tasks can no longer change the decision. It is null until the attempt waits for that. */
+    private CompletableFuture<Void> settled;
+    /** The tasks that cannot end before the decision. */
+    private int endlessTasks;
     private int pendingTasks;
     private int writingTasks;
-
-    public SeenEffects(String operation) {
-        this.operation = operation;
-    }
+    private boolean isDecided;
 
     /** The method starts. Retry advice may call it more than once. */
     public void reopen() {
-        phase = Phase.RUNNING;
+        resumeTasks();
+        run(() -> {
+            isDecided = false;
+            settled = null;
+        });
     }
 
-    public boolean isFreed() {
-        return phase == Phase.FREED;
+    /** This thread's transaction holds the record, which can get no mark. So effects wait a moment for its end. */
+    public void pauseTasks() {
+        commit = new Commit(Thread.currentThread(), new CompletableFuture<>());
+    }
+
+    public void resumeTasks() {
+        Commit paused = commit;
+        if (paused != null) {
+            paused.ended().complete(null);
+        }
     }
 
     /** Marks the record before an effect, unless its result is decided. Throws if the effect must not start. */
     public void mark(Runnable record) {
+        Commit paused = commit;
+        if (paused != null && paused.thread() != Thread.currentThread()) {
+            within(SHORT_WAIT, paused.ended()).join();
+        }
         run(() -> {
-            checkNotFreed();
-            if (phase == Phase.RUNNING) {
+            if (!isDecided) {
                 record.run();
             }
         });
     }
 
-    /** Counts an effect. Throws if it must not start. */
-    public void add(String effect) {
-        run(() -> {
-            checkNotFreed();
-            addPast(effect);
-        });
+    /** Counts an effect of a source, such as a nested attempt. */
+    public void add(Object source, String effect) {
+        run(() -> effects.merge(source, new Counted(effect, 1),
+                (known, one) -> new Counted(known.effect(), known.count() + 1)));
     }
 
-    /** Counts an effect that can no longer be stopped. */
-    public void addPast(String effect) {
-        run(() -> first = count++ == 0 ? effect : first);
+    /** One effect of the source has not happened. */
+    public void withdrawOne(Object source) {
+        run(() -> effects.computeIfPresent(source,
+                (same, known) -> known.count() == 1 ? null : new Counted(known.effect(), known.count() - 1)));
     }
 
-    /** An effect that was added has not happened. */
-    public void withdraw() {
-        run(() -> count--);
+    /** No effect of the source has happened. */
+    public void withdrawAll(Object source) {
+        run(() -> effects.remove(source));
     }
 
     public void taskSubmitted() {
@@ -73,67 +92,57 @@ public final class SeenEffects {
     }
 
     public void taskEnded() {
-        run(() -> {
-            pendingTasks--;
-            taskEnded.signalAll();
-        });
+        run(() -> pendingTasks--);
     }
 
-    /** A task's write counts from now on, until {@link #endWriting} knows better. Throws if it must not follow. */
+    /** A task's write counts from now on, until {@link #endWriting} knows better. */
     public void startWriting() {
-        run(() -> {
-            checkNotFreed();
-            writingTasks++;
-        });
+        run(() -> writingTasks++);
     }
 
     public void endWriting(boolean mayHaveWritten) {
         run(() -> {
             writingTasks--;
             if (mayHaveWritten) {
-                addPast(WRITE_OF_TASK);
+                add(this, WRITE_OF_TASK);
             }
-            taskEnded.signalAll();
         });
     }
 
-    /** Returns the first effect, or null. */
-    public String first() {
-        return get(() -> count > 0 ? first : writingTasks > 0 ? WRITE_OF_TASK : null);
+    /** Returns whether a task, apart from so many, could still have the attempt's first effect. */
+    public boolean awaitsTasks(int endless) {
+        return get(() -> effects.isEmpty() && Math.max(pendingTasks, writingTasks) > endless);
     }
 
-    /**
-     * Returns the first effect or else {@code known}, which may be null. If there is none and a retry may run, later
-     * effects are refused. So it first waits a moment for the tasks, except for those that cannot end before it.
-     */
-    public String conclude(boolean retryMayRun, String known, int endlessTasks) {
+    /** Completes once {@link #awaitsTasks} is false, or after the limit. Its callbacks must run on another thread. */
+    public CompletableFuture<Void> whenTasksSettle(int endless, Duration limit) {
+        resumeTasks();
+        return within(limit, get(() -> {
+            endlessTasks = endless;
+            settled = new CompletableFuture<>();
+            return settled;
+        }));
+    }
+
+    /** Waits a moment for the tasks, unless the attempt has already done so. Returns {@link #awaitsTasks}. */
+    public boolean outlastsWait(int endless) {
+        if (get(() -> settled == null && awaitsTasks(endless))) {
+            whenTasksSettle(endless, SHORT_WAIT).join();
+        }
+        return awaitsTasks(endless);
+    }
+
+    /** Returns the first effect or else {@code otherwise}, which may be null. Later effects need no mark. */
+    public String conclude(String otherwise) {
         return get(() -> {
-            if (retryMayRun && known == null) {
-                awaitTasks(endlessTasks);
-            }
-            String effect = first() != null ? first() : known;
-            phase = retryMayRun && effect == null ? Phase.FREED : Phase.DECIDED;
-            return effect;
+            isDecided = true;
+            return !effects.isEmpty() ? effects.values().iterator().next().effect()
+                    : writingTasks > 0 ? WRITE_OF_TASK : otherwise;
         });
     }
 
-    private void awaitTasks(int endless) {
-        try {
-            long left = MAX_WAIT.toNanos();
-            while (count == 0 && (pendingTasks > endless || writingTasks > endless) && left > 0) {
-                left = taskEnded.awaitNanos(left);
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
-    }
-
-    private void checkNotFreed() {
-        if (isFreed()) {
-            throw new IllegalStateException("Nebis has stopped an effect of operation '" + operation + "', because "
-                    + "that has failed, and its retry would repeat the effect. If it may be repeated, wrap it in "
-                    + "IdempotentContext.current().withoutEffect().");
-        }
+    private static CompletableFuture<Void> within(Duration limit, CompletableFuture<Void> event) {
+        return event.completeOnTimeout(null, limit.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     private void run(Runnable action) {
@@ -146,7 +155,12 @@ public final class SeenEffects {
     private <T> T get(Supplier<T> action) {
         lock.lock();
         try {
-            return action.get();
+            T result = action.get();
+            boolean isSettled = !effects.isEmpty() || Math.max(pendingTasks, writingTasks) <= endlessTasks;
+            if (settled != null && isSettled) {
+                settled.complete(null);
+            }
+            return result;
         } finally {
             lock.unlock();
         }

@@ -15,11 +15,14 @@ import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
 import java.sql.Savepoint;
 import java.sql.Statement;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.aopalliance.intercept.MethodInterceptor;
+import org.apache.commons.logging.LogFactory;
 import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.aop.support.AopUtils;
@@ -47,6 +50,7 @@ final class WatchedConnection implements InvocationHandler, Doubt.Session {
     private final OpenWrites open = new OpenWrites();
     private final CommitGuard guard = new CommitGuard();
     private final PendingMarks marks;
+    private final List<Consumer<Writes>> endListeners = new ArrayList<>(0);
     /** These are null until a statement is watched. */
     private SqlDialect dialect;
     private String url;
@@ -99,6 +103,33 @@ final class WatchedConnection implements InvocationHandler, Doubt.Session {
 
     @Override
     public Object invoke(Object proxy, Method method, Object[] arguments) throws Throwable {
+        try {
+            return invokeWatched(proxy, method, arguments);
+        } finally {
+            if (!endListeners.isEmpty() && "close".equals(method.getName())) {
+                tellListeners(Writes.IN_DOUBT);
+            }
+        }
+    }
+
+    /** Returns false if the transaction has no write that could end. */
+    boolean whenTransactionEnds(Consumer<Writes> listener) {
+        return user == Thread.currentThread() && !open.isEmpty() && endListeners.add(listener);
+    }
+
+    private void tellListeners(Writes ending) {
+        List<Consumer<Writes>> waiting = List.copyOf(endListeners);
+        endListeners.clear();
+        for (Consumer<Writes> listener : waiting) {
+            try {
+                listener.accept(ending);
+            } catch (RuntimeException failure) {
+                LogFactory.getLog(WatchedConnection.class).error("A result could not be recorded", failure);
+            }
+        }
+    }
+
+    private Object invokeWatched(Object proxy, Method method, Object[] arguments) throws Throwable {
         String name = method.getName();
         if (procedure != null && ENDS_CALL.contains(name)) {
             settleProcedure();
@@ -157,6 +188,7 @@ final class WatchedConnection implements InvocationHandler, Doubt.Session {
         } finally {
             open.end(ending);
             marks.transactionEnded(ending);
+            tellListeners(ending);
         }
     }
 
@@ -176,6 +208,7 @@ final class WatchedConnection implements InvocationHandler, Doubt.Session {
             throw failure;
         }
         open.end(Writes.NONE);
+        tellListeners(Writes.NONE);
     }
 
     @Override
@@ -230,10 +263,11 @@ final class WatchedConnection implements InvocationHandler, Doubt.Session {
         return effects == null || effects.isIgnoring() || JdbcInquiries.isAsking() ? null : effects;
     }
 
-    /** If it throws, the statement must not run. */
-    void beforeStatement(Effects effects, SqlStatement sql, boolean autoCommit) throws SQLException {
+    /** If it throws, the statement must not run. Run the result if it has changed no row. */
+    Runnable beforeStatement(Effects effects, SqlStatement sql, boolean autoCommit) throws SQLException {
         marks.beforeStatement(effects, sql, dialect(), autoCommit);
         globalId = GlobalWrites.undoing(sql, target);
+        return LastingWrites.before(sql, this, autoCommit, effects.readOnlyFunctions());
     }
 
     /** Prepares for statements that may end the open transaction unseen. If it throws, they must not run. */
@@ -278,6 +312,9 @@ final class WatchedConnection implements InvocationHandler, Doubt.Session {
     void report(Effects effects, boolean autoCommit, Writes ending, Doubt doubt) {
         user = Thread.currentThread();
         Effects.Write write = autoCommit ? effects.wrote(doubt == null) : open.add(effects, doubt == null);
+        for (Effects one = effects; one != null && !autoCommit; one = one.outer()) {
+            one.lastSession = this;
+        }
         write.belongsTo(globalId);
         if (autoCommit) {
             write.end(ending);

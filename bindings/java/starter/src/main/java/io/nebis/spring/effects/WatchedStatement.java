@@ -93,8 +93,9 @@ final class WatchedStatement implements InvocationHandler {
         }
         List<SqlStatement> parsed = texts.stream().map(text -> SqlStatement.of(text, watch.dialect())).toList();
         boolean autoCommit = watch.isAutoCommit();
+        List<Runnable> withdrawals = new ArrayList<>(parsed.size());
         for (SqlStatement one : parsed) {
-            watch.beforeStatement(effects, one, autoCommit);
+            withdrawals.add(watch.beforeStatement(effects, one, autoCommit));
         }
         boolean commits = parsed.stream().anyMatch(SqlStatement::commits);
         if (commits) {
@@ -105,8 +106,8 @@ final class WatchedStatement implements InvocationHandler {
         Writes ending = Writes.IN_DOUBT;
         try {
             Object result = send(method, arguments);
-            for (SqlStatement one : parsed) {
-                succeeded(effects, autoCommit, one, result);
+            for (int i = 0; i < parsed.size(); i++) {
+                succeeded(effects, autoCommit, parsed.get(i), result, withdrawals.get(i));
             }
             ending = Writes.COMMITTED;
             if (commits) {
@@ -135,11 +136,14 @@ final class WatchedStatement implements InvocationHandler {
         }
     }
 
-    private void succeeded(Effects effects, boolean autoCommit, SqlStatement sql, Object result) {
+    private void succeeded(Effects effects, boolean autoCommit, SqlStatement sql, Object result, Runnable withdrawal) {
         if (sql.kind() == Kind.SESSION) {
             return;
         }
         ChangedRows rows = sql.kind() == Kind.CHANGE ? changedRows(sql, result) : ChangedRows.UNKNOWN;
+        if (rows == ChangedRows.NONE) {
+            withdrawal.run();
+        }
         SqlStatement doubtful = rows.doubtAfter(sql);
         watch.report(effects, autoCommit, Writes.COMMITTED, doubtful == null ? null : new Doubt(doubtful, watch));
     }

@@ -205,10 +205,22 @@ final class AtomicAttempt {
         try {
             return invocation.proceed();
         } finally {
+            if (execution.tasks().exist()) {
+                keepMarkBeforeTasks();
+            }
             effects.onCommit(null);
             if (state instanceof Left) {
                 finishSeparately();
             }
+        }
+    }
+
+    /** A finished record can get no mark. A task may wait for the method's own commit, but not for its caller. */
+    private void keepMarkBeforeTasks() {
+        if (ownsTransaction) {
+            execution.tasks().pause();
+        } else if (claim == null && leaveTransaction() == null) {
+            state = new Left();
         }
     }
 
@@ -367,7 +379,12 @@ final class AtomicAttempt {
         NativeCall call = execution.call();
         TransactionWatch watch = state instanceof Written written ? written.watch() : null;
         if (watch == null) {
-            endWithFailure(execution.decide(reason.get()));
+            AttemptEnd failure = reason.get();
+            if (claim == null && execution.tasks().exist() && leaveTransaction() == null) {
+                execution.finish(failure, failure.facts().transaction());
+            } else {
+                endWithFailure(execution.decide(failure));
+            }
         } else if (watch.ending() == null) {
             execution.detach();
             watch.whenEnded(ending -> {

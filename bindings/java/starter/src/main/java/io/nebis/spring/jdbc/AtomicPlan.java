@@ -12,12 +12,12 @@ import org.aopalliance.intercept.MethodInvocation;
 final class AtomicPlan implements TransactionPlan {
     private final DeclaredTransaction transaction;
     private final Database database;
-    private final boolean routes;
+    private final boolean mayLeave;
     private boolean claimsInside;
 
-    /** {@code routes} says that the transaction may be on another database, which is known only after the method. */
-    AtomicPlan(DeclaredTransaction transaction, Database database, boolean routes) {
-        this.routes = routes;
+    /** {@code mayLeave} says that the record may have to commit by itself, as behind a routing data source. */
+    AtomicPlan(DeclaredTransaction transaction, Database database, boolean mayLeave) {
+        this.mayLeave = mayLeave;
         this.transaction = transaction;
         this.database = database;
     }
@@ -29,7 +29,7 @@ final class AtomicPlan implements TransactionPlan {
         if (database.updatesFromSnapshot(transaction.attribute().getIsolationLevel())) {
             settings.add("lock-renew.enabled=false");
         }
-        if (routes) {
+        if (mayLeave) {
             settings.add("claim=before");
         }
         return settings;

@@ -7,6 +7,7 @@ import io.nebis.jni.NativeCall;
 import io.nebis.jni.NativeRules;
 import io.nebis.jni.Statement;
 import io.nebis.spring.boot.Pools;
+import io.nebis.spring.effects.LastingWrites;
 import io.nebis.spring.effects.WriteMark;
 import io.nebis.spring.support.Wrappers;
 import java.sql.Connection;
@@ -84,7 +85,9 @@ final class Database implements WriteMark.RecordDatabase {
 
     static Database inspect(DataSource dataSource, DataSource pool) {
         try (Connection connection = pool.getConnection()) {
-            return new Database(dataSource, pool, connection);
+            Database database = new Database(dataSource, pool, connection);
+            LastingWrites.learn(connection);
+            return database;
         } catch (SQLException failure) {
             throw new IllegalStateException("Nebis could not inspect the database of a @Transactional method: "
                     + failure.getMessage() + ". Make the database available, or set `mode: execute`.", failure);

@@ -6,6 +6,7 @@ import io.nebis.jni.NativeException;
 import io.nebis.spring.IdempotentException;
 import io.nebis.spring.boot.NebisSettings;
 import io.nebis.spring.boot.Pools;
+import io.nebis.spring.checks.ReachableCalls;
 import io.nebis.spring.core.TransactionPlan;
 import io.nebis.spring.core.TransactionStrategy;
 import io.nebis.spring.effects.DeclaredEffects;
@@ -86,6 +87,7 @@ final class LocalTransactionStrategy implements TransactionStrategy {
         String obstacle = isOnRecordDatabase(method, transaction) ? obstacle(method, transaction) : ELSEWHERE;
         if (obstacle != null) {
             LOG.info("Operation '{}' commits its record after its transaction, because {}", method.name(), obstacle);
+            learnLastingWrites(method, transaction);
             return new ExecutePlan(transaction, Marking.BEFORE_WRITES, NO_DATABASE, null);
         }
         LOG.info("Operation '{}' commits its record in its transaction", method.name());
@@ -176,6 +178,17 @@ final class LocalTransactionStrategy implements TransactionStrategy {
         return null;
     }
 
+    private void learnLastingWrites(IdempotentMethod method, DeclaredTransaction transaction) {
+        try {
+            if (method.effects() == DeclaredEffects.DATABASE && Pools.layers(transaction.dataSource())
+                    .noneMatch(layer -> Pools.shards(layer) || Pools.choosesTarget(layer))) {
+                inspect(transaction.dataSource());
+            }
+        } catch (RuntimeException unavailable) {
+            LOG.debug("Operation '{}' cannot inspect its DataSource", method.name(), unavailable);
+        }
+    }
+
     private Database inspect(DataSource pool) {
         return databases.computeIfAbsent(List.of(pool, pool), key -> Database.inspect(pool, pool));
     }
@@ -191,7 +204,13 @@ final class LocalTransactionStrategy implements TransactionStrategy {
     }
 
     private AtomicPlan atomicPlan(IdempotentMethod method, DeclaredTransaction transaction) {
-        return new AtomicPlan(transaction, database(method, transaction), routes(transaction));
+        String sender = "inside".equalsIgnoreCase(method.requestedSetting("claim"))
+                ? new ReachableCalls(method, beans).sender() : null;
+        if (sender != null && method.hasOwnSetting("claim")) {
+            throw new IllegalArgumentException("it has `claim: inside`, but " + sender + " calls another service, "
+                    + "which a retry after a crash would repeat; remove `claim` from this operation");
+        }
+        return new AtomicPlan(transaction, database(method, transaction), routes(transaction) || sender != null);
     }
 
     /** It is enough that the transaction can be there. Each call checks its connection. */

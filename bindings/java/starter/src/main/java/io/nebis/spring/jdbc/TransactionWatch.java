@@ -2,6 +2,8 @@
 package io.nebis.spring.jdbc;
 
 import io.nebis.jni.Ending;
+import io.nebis.spring.effects.LateCommit;
+import io.nebis.spring.effects.Writes;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.Set;
@@ -14,6 +16,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 final class TransactionWatch implements TransactionSynchronization {
     private final Set<Object> laterSavepoints = Collections.newSetFromMap(new IdentityHashMap<>());
     private final boolean mayBeUndone = Savepoints.mayUndoSilently();
+    private final LateCommit lateCommit = new LateCommit();
     private boolean committing;
     private boolean undone;
     private Ending ending;
@@ -97,14 +100,27 @@ final class TransactionWatch implements TransactionSynchronization {
 
     @Override
     public void afterCompletion(int status) {
+        Ending reported;
+        boolean followsCommit;
+        synchronized (this) {
+            reported = endingOf(status);
+            followsCommit = status == STATUS_COMMITTED && !committing && !undone && !mayBeUndone && dynamicId == null;
+        }
+        if (!followsCommit || !lateCommit.whenEnded(late -> end(late == Writes.COMMITTED ? Ending.COMMITTED
+                : late == Writes.NONE ? Ending.ROLLED_BACK : Ending.UNDECIDED))) {
+            end(reported);
+        }
+    }
+
+    private void end(Ending how) {
         Consumer<Ending> waiting;
         synchronized (this) {
-            ending = endingOf(status);
+            ending = how;
             waiting = listener;
         }
         // The listener waits for the store, which a virtual thread must not do inside a monitor.
         if (waiting != null) {
-            waiting.accept(ending());
+            waiting.accept(how);
         }
     }
 

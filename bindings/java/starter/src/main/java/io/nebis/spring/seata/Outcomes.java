@@ -57,6 +57,11 @@ final class Outcomes {
             if (status == GlobalStatus.Begin && !witness.isJoined()) {
                 status = seata.rollback(witness.xid());
             }
+            // Once Seata has forgotten it, nothing in this service shows that another one's branch still stands.
+            if (meaningOf(status) != Meaning.ROLLED_BACK && WatchedClient.hasFailedToRollBack(witness.xid())) {
+                tables.hold(witness);
+                return Verdict.PENDING;
+            }
             return switch (meaningOf(status)) {
                 case COMMITTED -> witness.isJoined() ? readWitness(witness) : Verdict.COMMITTED;
                 case ROLLED_BACK -> Verdict.ROLLED_BACK;

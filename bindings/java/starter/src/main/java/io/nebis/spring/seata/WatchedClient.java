@@ -5,6 +5,9 @@ import io.nebis.spring.effects.GlobalWrites;
 import io.nebis.spring.effects.Writes;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.Collections;
+import java.util.LinkedHashSet;
+import java.util.Set;
 import org.apache.seata.core.context.RootContext;
 import org.apache.seata.core.exception.TransactionException;
 import org.apache.seata.core.model.BranchType;
@@ -20,6 +23,9 @@ import org.springframework.jdbc.datasource.DataSourceUtils;
  */
 record WatchedClient(TransactionManager seata) implements TransactionManager, GlobalWrites.Client {
     private static final String PROXIES = ConnectionProxy.class.getPackageName() + ".";
+    private static final int MAX_FAILED_ROLLBACKS = 1024;
+    /** Seata may report such a failure only once, to whoever asks first. */
+    private static final Set<String> FAILED_ROLLBACKS = Collections.synchronizedSet(new LinkedHashSet<>());
 
     static synchronized void install() {
         if (!(TransactionManagerHolder.get() instanceof WatchedClient)) {
@@ -27,6 +33,11 @@ record WatchedClient(TransactionManager seata) implements TransactionManager, Gl
             TransactionManagerHolder.set(client);
             GlobalWrites.use(client);
         }
+    }
+
+    /** Returns whether Seata has told this process that it could not undo a branch of the transaction. */
+    static boolean hasFailedToRollBack(String xid) {
+        return FAILED_ROLLBACKS.contains(xid);
     }
 
     @Override
@@ -85,8 +96,17 @@ record WatchedClient(TransactionManager seata) implements TransactionManager, Gl
         switch (status) {
             case Committing, CommitRetrying, AsyncCommitting, Committed -> GlobalWrites.ended(xid, Writes.COMMITTED);
             case Rollbacked, TimeoutRollbacked -> GlobalWrites.ended(xid, Writes.NONE);
+            case RollbackFailed, TimeoutRollbackFailed, RollbackRetryTimeout -> noteFailedRollback(xid);
             default -> { }
         }
         return status;
+    }
+
+    private static void noteFailedRollback(String xid) {
+        synchronized (FAILED_ROLLBACKS) {
+            if (FAILED_ROLLBACKS.add(xid) && FAILED_ROLLBACKS.size() > MAX_FAILED_ROLLBACKS) {
+                FAILED_ROLLBACKS.remove(FAILED_ROLLBACKS.iterator().next());
+            }
+        }
     }
 }

@@ -82,8 +82,11 @@ final class WitnessTables {
         }
     }
 
-    /** Inserts the row of {@link Witness#holdKey}, outside any global transaction. */
+    /** Inserts the row of {@link Witness#holdKey}, outside any global transaction, unless it exists. */
     void hold(Witness witness) throws SQLException {
+        if (contains(witness, witness.holdKey())) {
+            return;
+        }
         try (Connection connection = plainConnection(database(witness.database()))) {
             update(connection, true, INSERT, List.of(witness.holdKey()));
         }

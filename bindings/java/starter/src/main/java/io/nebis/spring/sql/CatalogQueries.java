@@ -32,6 +32,7 @@ final class CatalogQueries {
     /**
      * A STABLE function can call one that writes, so bodies are read whatever they declare. An AFTER trigger for each
      * row needs a changed row, which the count shows. A name can be in any schema: the search path may have changed.
+     * The empty name stands for what any statement may run without naming it: operators, casts and domains.
      */
     private static final String POSTGRES = """
             WITH wanted AS (SELECT CAST(convert_from(decode(hex, 'hex'), 'UTF8') AS name) AS name
@@ -54,6 +55,12 @@ final class CatalogQueries {
             FROM routines p
             UNION ALL SELECT 'use', proname, quote_ident(proname) || '()' FROM routines
                 JOIN pg_catalog.pg_type t ON t.oid = proargtypes[0] WHERE pronargs = 1 AND typtype = 'c'
+            UNION ALL SELECT 'use', name, concat(CAST(p.oid AS regproc), '()') FROM pg_catalog.pg_proc p
+                JOIN pg_catalog.pg_language l ON l.oid = prolang JOIN wanted ON length(name) = 0
+                WHERE lanname IN ('sql', 'plpgsql') AND provolatile = 'v' AND p.oid IN (
+                    SELECT castfunc FROM pg_catalog.pg_cast UNION ALL SELECT oprcode FROM pg_catalog.pg_operator
+                    UNION ALL SELECT refobjid FROM pg_catalog.pg_depend
+                        JOIN pg_catalog.pg_constraint c ON c.oid = objid WHERE contypid <> 0)
             UNION ALL SELECT 'use', relname, pg_get_viewdef(oid) FROM relations WHERE relkind = 'v'
             UNION ALL SELECT 'use', relname, concat(pg_get_expr(polqual, polrelid), ';')
                 FROM relations r JOIN pg_catalog.pg_policy ON polrelid = r.oid

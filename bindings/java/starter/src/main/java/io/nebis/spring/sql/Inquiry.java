@@ -136,7 +136,7 @@ public final class Inquiry {
             for (Call call : next.calls()) {
                 reach = readOnly.include(call) ? reach : reach.or(addRoutines(call, run));
             }
-            for (String name : next.names()) {
+            for (String name : next == statement ? withImplicitName(next.names()) : next.names()) {
                 for (Definition found : lookUp(name)) {
                     boolean fires = statement.events().contains(found.kind()) || next.events().contains(found.kind());
                     fires |= "hidden".equals(found.kind()) && maySkipInsertedRows(statement);
@@ -150,6 +150,15 @@ public final class Inquiry {
             run.stream().map(Definition::body).filter(body -> body != null && seen.add(body)).forEach(pending::add);
         }
         return reach;
+    }
+
+    /** On PostgreSQL, the empty name has the functions behind operators and casts. */
+    private Set<String> withImplicitName(Set<String> names) {
+        Set<String> all = new HashSet<>(names);
+        if (dialect == SqlDialect.POSTGRES) {
+            all.add("");
+        }
+        return all;
     }
 
     /** With IGNORE or ON DUPLICATE KEY, a row can fire a trigger and yet not be counted. */

@@ -2,7 +2,9 @@
 package io.nebis.spring.sql;
 
 import java.util.Collections;
+import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.springframework.util.ConcurrentLruCache;
 
 /**
@@ -19,6 +21,8 @@ public record SqlStatement(String text, Kind kind, Reach reach, Set<String> name
     /** Stands for work that has no text, such as that through an unwrapped connection. */
     public static final SqlStatement UNSEEN = unreadable("", Reach.ROWS);
 
+    private static final Set<String> VERBS = Set.of("insert", "update", "delete", "replace");
+    private static final Set<String> AFTER_TARGETS = Set.of("set", "values", "value", "select", "where", "(");
     private static final int MAX_CACHED = 1024;
     private static final int MAX_CACHED_LENGTH = 4096;
     private static final ConcurrentLruCache<Source, SqlStatement> CACHE =
@@ -77,6 +81,14 @@ public record SqlStatement(String text, Kind kind, Reach reach, Set<String> name
         boolean isPlain = (kind == Kind.QUERY || kind == Kind.CHANGE) && reach != Reach.ANYTHING && !commits;
         return isPlain && calls.stream().noneMatch(call -> call.name().matches("dblink.*|pg_background.*"))
                 && (dialect == SqlDialect.POSTGRES || dialect == SqlDialect.MYSQL && atomic);
+    }
+
+    /** Returns the names among which are the tables that it changes, without those that a subquery reads. */
+    public Set<String> targets(SqlDialect dialect) {
+        return kind != Kind.CHANGE ? Set.of() : SqlLexer.readings(text, dialect).stream().flatMap(List::stream)
+                .dropWhile(token -> !VERBS.contains(token.word()))
+                .takeWhile(token -> AFTER_TARGETS.stream().noneMatch(token::is))
+                .filter(SqlLexer.Token::isName).map(SqlLexer.Token::text).collect(Collectors.toSet());
     }
 
     /** Returns whether its result has a row for each row that it changes. */

@@ -3,12 +3,18 @@ package io.nebis.spring.support;
 
 /** What the HTTP clients tell an attempt about its calls to other services. Any thread may call it. */
 public interface CallingAttempt {
-    /** A call that may have an effect is about to be sent. If it throws, the call must not be sent. */
-    void beforeCall(String destination);
+    /** The result of {@link #beforeEffect} for an effect that does not count. */
+    Runnable UNCOUNTED = () -> { };
 
-    /** The same for a call to which the cloud starter adds a key. Also throws if the method must not make one. */
+    /**
+     * An effect that no rollback undoes, such as a call, is about to start. If it throws, the effect must not start.
+     * Run the result if it has certainly not happened.
+     */
+    Runnable beforeEffect(String effect);
+
+    /** Reports a call to which the cloud starter adds a key. Also throws if the method must not make one. */
     void beforeKeyedCall(String destination);
 
-    /** A call has succeeded with a key that the next attempt would not send again. */
+    /** A call may have had its effect, with a key that the next attempt would not send again. */
     void calledWithNewKey(String destination);
 }

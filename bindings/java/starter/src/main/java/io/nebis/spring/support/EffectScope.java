@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.support;
 
-/** Says for which attempt this thread's effects count: its own, or else the one that has submitted its task. */
+/** Says for which attempt this thread's effects count: its own, or else that of its task or its Mono. */
 public final class EffectScope {
-    private static final ThreadLocal<Task> TASK = new ThreadLocal<>();
+    private static final ThreadLocal<CallingAttempt> CARRIED = new ThreadLocal<>();
     /** What {@link #current} returned when its plain calls stopped counting. */
     private static final ThreadLocal<CallingAttempt> EXEMPT = new ThreadLocal<>();
 
@@ -20,7 +20,12 @@ public final class EffectScope {
 
     /** Returns null if this thread works for no attempt. */
     public static CallingAttempt current() {
-        return CurrentAttempt.get() instanceof CallingAttempt own ? own : TASK.get();
+        return CurrentAttempt.get() instanceof CallingAttempt own ? own : CARRIED.get();
+    }
+
+    /** Returns this thread's task, or the attempt of its Mono, or null. */
+    public static CallingAttempt carried() {
+        return CARRIED.get();
     }
 
     /** Returns whether this thread's plain calls are no effect of {@link #current}. */
@@ -39,8 +44,8 @@ public final class EffectScope {
     public static void withoutEffect(Runnable work) {
         Runnable restore = exemptCalls();
         try {
-            if (TASK.get() != null) {
-                TASK.get().withoutWrites(work);
+            if (CARRIED.get() instanceof Task task) {
+                task.withoutWrites(work);
             } else {
                 work.run();
             }
@@ -49,14 +54,25 @@ public final class EffectScope {
         }
     }
 
-    /** Runs a task's work on this thread. */
-    public static void runIn(Task task, Runnable work) {
-        Task before = TASK.get();
-        TASK.set(task);
+    /** This thread works for a task or a Mono, which may be null, until the result is run. */
+    public static Runnable enter(CallingAttempt scope, boolean isExempt) {
+        CallingAttempt before = CARRIED.get();
+        CallingAttempt exemptBefore = EXEMPT.get();
+        CARRIED.set(scope);
+        EXEMPT.set(isExempt ? scope : exemptBefore == scope ? null : exemptBefore);
+        return () -> {
+            CARRIED.set(before);
+            EXEMPT.set(exemptBefore);
+        };
+    }
+
+    /** Runs work in such a scope. */
+    public static void runIn(CallingAttempt scope, boolean isExempt, Runnable work) {
+        Runnable leave = enter(scope, isExempt);
         try {
             work.run();
         } finally {
-            TASK.set(before);
+            leave.run();
         }
     }
 }

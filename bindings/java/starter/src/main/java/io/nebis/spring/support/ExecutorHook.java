@@ -41,6 +41,12 @@ public final class ExecutorHook implements BeanPostProcessor, SmartInitializingS
     private final Queue<Object> hookedAtStart = new ConcurrentLinkedQueue<>();
     private volatile boolean started;
 
+    /** What the outermost context may return, to learn that its task will never run. */
+    public interface Droppable extends Runnable {
+        /** The executor has rejected or cancelled it. */
+        void dropped();
+    }
+
     /** The last context is the outermost. */
     public ExecutorHook(List<TaskDecorator> contexts) {
         this.contexts = List.copyOf(contexts);
@@ -103,8 +109,7 @@ public final class ExecutorHook implements BeanPostProcessor, SmartInitializingS
         if (!(own instanceof Decorator)) {
             new DirectFieldAccessor(executor).setPropertyValue(DECORATOR, new Decorator(own, contexts));
         }
-        if (threads instanceof ThreadPoolExecutor pool && !isOfJdk(pool.getRejectedExecutionHandler())
-                && !(pool.getRejectedExecutionHandler() instanceof Rejections)) {
+        if (threads instanceof ThreadPoolExecutor pool && !(pool.getRejectedExecutionHandler() instanceof Rejections)) {
             pool.setRejectedExecutionHandler(new Rejections(pool.getRejectedExecutionHandler()));
         }
         return true;
@@ -123,6 +128,14 @@ public final class ExecutorHook implements BeanPostProcessor, SmartInitializingS
     private static Object field(Object executor, String name) {
         DirectFieldAccessor fields = new DirectFieldAccessor(executor);
         return fields.isReadableProperty(name) ? fields.getPropertyValue(name) : null;
+    }
+
+    private static void drop(Runnable task) {
+        Runnable inContext = task instanceof Carried carried ? carried.inContext()
+                : task instanceof CarriedFuture future ? future.inContext : null;
+        if (inContext instanceof Droppable droppable) {
+            droppable.dropped();
+        }
     }
 
     private static boolean isOfJdk(Object object) {
@@ -161,15 +174,21 @@ public final class ExecutorHook implements BeanPostProcessor, SmartInitializingS
     /** A pool cancels a dropped task if it is a future, so that no caller waits for ever. */
     private static final class CarriedFuture extends FutureTask<Void> {
         private final FutureTask<?> task;
+        private final Runnable inContext;
 
         CarriedFuture(FutureTask<?> task, Runnable inContext) {
             super(inContext, null);
             this.task = task;
+            this.inContext = inContext;
         }
 
         @Override
         public boolean cancel(boolean interrupts) {
-            return task.cancel(interrupts) && super.cancel(false);
+            boolean isCancelled = task.cancel(interrupts) && super.cancel(false);
+            if (isCancelled) {
+                drop(this);
+            }
+            return isCancelled;
         }
 
         @Override
@@ -182,8 +201,17 @@ public final class ExecutorHook implements BeanPostProcessor, SmartInitializingS
     private record Rejections(RejectedExecutionHandler own) implements RejectedExecutionHandler {
         @Override
         public void rejectedExecution(Runnable rejected, ThreadPoolExecutor pool) {
-            own.rejectedExecution(rejected instanceof Carried carried && !isOfJdk(carried.task())
-                    && !carried.task().getClass().isSynthetic() ? carried.task() : rejected, pool);
+            Runnable given = !isOfJdk(own) && rejected instanceof Carried carried && !isOfJdk(carried.task())
+                    && !carried.task().getClass().isSynthetic() ? carried.task() : rejected;
+            boolean mayStillRun = false;
+            try {
+                own.rejectedExecution(given, pool);
+                mayStillRun = given == rejected && !(own instanceof ThreadPoolExecutor.DiscardPolicy);
+            } finally {
+                if (!mayStillRun) {
+                    drop(rejected);
+                }
+            }
         }
     }
 }

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.support;
 
-import reactor.util.context.Context;
+import reactor.core.publisher.Mono;
 
 /** The attempt of a Mono, as the public API sees it. */
 public interface ReactiveAttempt {
-    /** Returns the context for work whose own transactions are no effect of this attempt. */
-    Context withoutEffect(Context context);
+    /** Returns a Mono whose own transactions and plain calls are no effect. */
+    <T> Mono<T> withoutEffect(Mono<T> work);
 }

@@ -38,6 +38,7 @@ class FeignCallsTest {
             bank.charge();
         });
         assertThat(Mockito.mockingDetails(attempt).getInvocations()).singleElement()
-                .satisfies(call -> assertThat(call.getArguments()).containsExactly("a Feign client with POST"));
+                .satisfies(call -> assertThat(call.getArguments())
+                        .containsExactly("the call to a Feign client with POST"));
     }
 }

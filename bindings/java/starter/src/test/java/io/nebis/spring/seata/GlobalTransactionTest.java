@@ -265,6 +265,25 @@ class GlobalTransactionTest extends DeclaredMethodCases {
     }
 
     @Test
+    void aFailedRollbackHoldsTheKeyAlthoughNoUndoLogOfThisServiceShowsIt() {
+        List<String> xids = new CopyOnWriteArrayList<>();
+        afterEffect = () -> {
+            xids.add(RootContext.getXID());
+            // Seata does not undo a row that another writer has changed.
+            PLAIN.update("UPDATE seata_orders SET name = 'changed' WHERE name = 'dirty'");
+            throw new IllegalStateException("out of stock");
+        };
+        assertThatThrownBy(() -> orders.place("dirty")).isInstanceOf(RuntimeException.class);
+        // This is what remains if the row is another service's, and this one's branches have been undone.
+        PLAIN.update("DELETE FROM undo_log WHERE xid = ?", xids.get(0));
+        PLAIN.update("DELETE FROM nebis_witness WHERE xid LIKE ? AND xid NOT LIKE '%|held'", xids.get(0) + "|%");
+        assertThat(witnesses(xids.get(0))).isOne();
+        afterEffect = NOTHING;
+        assertThatThrownBy(() -> orders.place("dirty")).hasFieldOrPropertyWithValue("problem", "outcome-unknown");
+        assertThat(rows("changed") + rows("dirty")).isOne();
+    }
+
+    @Test
     void aTransactionThatEndedBehindTheMethodsBackIsNoSuccess() {
         afterEffect = () -> {
             try {
