@@ -123,7 +123,7 @@ Result<Descriptor> AccessLog::open(const std::string& target) {
     Descriptor file(target == "stdout" || target == "-" ? ::fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0)
                     : target == "stderr"
                         ? ::fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, 0)
-                        : ::open(target.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NONBLOCK, 0640));
+                        : ::open(target.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NONBLOCK, 0600));
     if (file.get() >= 0) return file;
     return Error(ErrorKind::misconfigured, "cannot open the access log " + target, std::strerror(errno),
                  "set gateway.access-log to stdout, none or a writable file");

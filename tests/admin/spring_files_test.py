@@ -57,7 +57,7 @@ class SpringFiles(unittest.TestCase):
 
     def test_dynamic_primary_and_redis(self) -> None:
         self.write(DYNAMIC)
-        shown = self.shows("primary.address: db1:3306", "primary.username: shop", "primary.ssl-mode: preferred",
+        shown = self.shows("primary.address: db1:3306", "primary.username: shop",
                            "lock.address: cache:6379", "lock.database: 3", "table-name: shop_records", "defaults: 0.7")
         self.assertNotRegex(shown, "warning|123456")
         self.shows("primary.address: db3:3306", "lock.address: other:6379", "table-name: t2",

@@ -53,7 +53,7 @@ std::vector<DriverKey> keys() {
         "ssl-mode", Kind::choice, "",
         "`preferred` uses TLS if the server offers it. `required` requires TLS, and checks the certificate's "
         "authority only if `tls-ca-file` is set. `verify-ca` always checks the authority, `verify-identity` "
-        "also the name. Unset: `verify-identity` with `tls: true`, otherwise `disabled`.");
+        "also the name. Unset: `verify-identity` with `tls: true`, otherwise `preferred`.");
     ssl_mode.choices.assign(ssl_modes.begin(), ssl_modes.end());
     std::vector<DriverKey> all = {
         driver_key("address", Kind::text, "127.0.0.1:3306",

@@ -31,7 +31,8 @@ std::vector<DriverKey> keys() {
     DriverKey ssl_mode = driver_key(
         "sslmode", Kind::choice, "",
         "libpq's TLS mode. `require` encrypts, `verify-ca` also checks the certificate against `tls-ca-file`, and "
-        "`verify-full` also checks its host name. Unset: `verify-full` with `tls: true`, otherwise `disable`.");
+        "`verify-full` also checks its host name. Unset: `verify-full` with `tls: true`, otherwise "
+        "PGSSLMODE or `prefer`, which uses TLS if the server offers it.");
     ssl_mode.choices.assign(ssl_modes.begin(), ssl_modes.end());
     std::vector<DriverKey> all = {
         driver_key(

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "connection.hpp"
 
+#include "base/platform/files.hpp"
 #include "errors.hpp"
 #include "inherited_locks.hpp"
 #include "rows.hpp"
 
 #include <algorithm>
 #include <chrono>
+#include <mutex>
 #include <random>
 #include <thread>
 
@@ -23,10 +25,21 @@ int step_once(Statement& statement, sqlite3* handle, const char* sql) {
     return code == SQLITE_DONE ? SQLITE_OK : code;
 }
 
+/// SQLite would let every user read a new file. The files beside it get its mode. A failure is left to SQLite's report.
+void create_private_file(const std::string& path) {
+    // Closing the new file drops this process's locks on it, so no other connection may be open by then.
+    struct Creation {
+        std::mutex mutex;
+    };
+    const std::lock_guard lock(base::process_wide<Creation>().mutex);
+    if (!path.starts_with("file:")) (void)platform::write_new_file(path, {});
+}
+
 }  // namespace
 
 Result<std::unique_ptr<Connection>> Connection::open(const Options& options, bool create, Deadline deadline) {
     if (auto locks = restore_inherited_locks(options.path); !locks) return std::move(locks).error();
+    if (create) create_private_file(options.path);
     sqlite3* handle = nullptr;
     const int flags =
         SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_EXRESCODE | (create ? SQLITE_OPEN_CREATE : 0);

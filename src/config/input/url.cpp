@@ -304,10 +304,13 @@ private:
 
     // Flags such as `useSSL` apply only if no TLS mode is set. They mean the same as in the library the URL is for.
     void apply_tls_switches() {
+        const bool declined = switches_.contains("ssl") && !switches_["ssl"];
         const bool use = switches_["ssl"];
         const bool require = switches_["requiressl"];
         const bool verify = switches_["verifyservercertificate"];
         if (url_.driver == "postgres" && use) url_.values.emplace("sslmode", jdbc_ ? "verify-full" : "require");
+        if (url_.driver == "postgres" && declined) url_.values.emplace("sslmode", "disable");
+        if (url_.driver == "mysql" && declined && !require && !verify) url_.values.emplace("ssl-mode", "disabled");
         if (url_.driver != "mysql" || !(use || require || verify)) return;
         const char* mode = verify ? "verify-ca" : require ? "required" : "preferred";
         url_.values.emplace("ssl-mode", jdbc_ && scheme_ == "mysql" ? mode : "verify-identity");

@@ -130,12 +130,6 @@ private:
             if (!has_parameter(url, {"user"})) offer(section + ".username", login_key(pool, "username"));
             if (!has_parameter(url, {"password"})) offer(section + ".password", login_key(pool, "password"));
         }
-        // By default these two JDBC drivers use TLS if the server offers it.
-        if (has_parameter(url, {"ssl", "sslmode", "usessl", "requiressl", "verifyservercertificate", "tls"}) ||
-            has_any(section, {"tls", "tls-server-name"}))
-            return;
-        if (url.starts_with("jdbc:postgresql:")) offer(section + ".sslmode", "prefer", written.at);
-        if (url.starts_with("jdbc:mysql:")) offer(section + ".ssl-mode", "preferred", written.at);
     }
 
     const Property* login_key(const std::string& pool, const std::string& key) const {

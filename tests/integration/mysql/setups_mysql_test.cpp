@@ -261,6 +261,9 @@ TEST(MysqlTls, each_mode_checks_what_it_promises_of_a_self_made_certificate) {
     const std::string other_ca = "/etc/ssl/certs/ca-certificates.crt";
     EXPECT_EQ(verified(with_tls(own, SslMode::disabled)), "mysql-login");
     EXPECT_EQ(verified(with_tls(own, SslMode::preferred)), "ok");
+    auto unset = own.options();
+    unset.tls = {};
+    EXPECT_EQ(verified(unset), "ok");
     EXPECT_EQ(verified(with_tls(own, SslMode::required)), "ok");
     EXPECT_EQ(verified(with_tls(own, SslMode::required, other_ca)), "mysql-tls");
     EXPECT_EQ(verified(with_tls(own, SslMode::verify_ca, own.ca())), "ok");

@@ -345,6 +345,7 @@ TEST(PostgresTls, every_sslmode_means_what_it_means_to_libpq) {
     PostgresServer own("postgres-tls");
     certify_for_another_host(own);
     const Table table(own.options(), "idempotent_record");
+    EXPECT_EQ(connect_with(own, {}), "encrypted");
     EXPECT_EQ(connect_with(own, {.mode = "disable"}), "plain");
     EXPECT_EQ(connect_with(own, {.mode = "allow"}), "plain");
     EXPECT_EQ(connect_with(own, {.mode = "prefer"}), "encrypted");
@@ -358,6 +359,17 @@ TEST(PostgresTls, every_sslmode_means_what_it_means_to_libpq) {
     EXPECT_EQ(connect_with(own, {.enabled = true, .mode = "prefer"}), "postgres-tls") << "a contradiction";
     EXPECT_EQ(connect_with(own, {.mode = "always"}), "postgres-tls");
     EXPECT_EQ(error_text(Deployment(own.address(), table.name(), "username: app, sslmode: require").start()), "ok");
+}
+
+TEST(PostgresTls, the_environment_decides_unless_a_setting_does) {
+    const Table table(server().options());
+    EXPECT_EQ(connect_with(server(), {}), "plain");
+    ::setenv("PGSSLMODE", "require", 1);
+    EXPECT_EQ(connect_with(server(), {}), "postgres-tls");
+    EXPECT_EQ(connect_with(server(), {.mode = "disable"}), "plain");
+    ::setenv("PGSSLMODE", "always", 1);
+    EXPECT_EQ(connect_with(server(), {}), "postgres-tls");
+    ::unsetenv("PGSSLMODE");
 }
 
 TEST(PostgresTls, a_server_without_tls_is_refused_only_if_tls_is_required) {

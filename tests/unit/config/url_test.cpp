@@ -67,7 +67,7 @@ TEST(ConnectionUrls, mysql) {
               "mysql address=db:3306 database=shop password=pw ssl-mode=verify-ca tls-ca-file=ca.pem username=app");
     EXPECT_EQ(
         from_url("jdbc:mysql://db:3307/shop?useUnicode=true&characterEncoding=utf8&useSSL=false&connectTimeout=900"),
-        "mysql address=db:3307 connect-timeout-millis=900 database=shop");
+        "mysql address=db:3307 connect-timeout-millis=900 database=shop ssl-mode=disabled");
     EXPECT_EQ(from_url("jdbc:mysql://db/shop?useSSL=true&requireSSL=true"),
               "mysql address=db:3306 database=shop ssl-mode=required");
     EXPECT_EQ(from_url("jdbc:mariadb:sequential://a,b/shop?sslMode=verify-full"),

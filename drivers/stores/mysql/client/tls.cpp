@@ -29,7 +29,7 @@ void set_verification(MYSQL* handle, bool on) {
 }  // namespace
 
 SslMode ssl_mode_of(const Tls& tls) noexcept {
-    return tls.mode.value_or(tls.enabled ? SslMode::verify_identity : SslMode::disabled);
+    return tls.mode.value_or(tls.enabled ? SslMode::verify_identity : SslMode::preferred);
 }
 
 Result<void> check_tls(const Tls& tls) {

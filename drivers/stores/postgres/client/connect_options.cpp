@@ -11,6 +11,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cstdlib>
 #include <memory>
 
 namespace nebis::postgres {
@@ -56,9 +57,17 @@ Error bad_tls(std::string message, std::string hint) {
     return Error(ErrorKind::misconfigured, std::move(message), {}, std::move(hint)).with_code("postgres-tls");
 }
 
+/// As with psql, libpq finds the authorities for such a mode by itself.
+Result<std::string> ssl_mode_of_environment() {
+    const char* const mode = std::getenv("PGSSLMODE");
+    if (mode == nullptr || *mode == '\0') return std::string("prefer");
+    if (std::ranges::find(ssl_modes, mode) != ssl_modes.end()) return std::string(mode);
+    return bad_tls("PGSSLMODE has an unknown value", "use disable, allow, prefer, require, verify-ca or verify-full");
+}
+
 Result<std::string> ssl_mode_of(const Tls& tls) {
-    std::string mode = tls.mode;
-    if (mode.empty()) mode = tls.enabled ? "verify-full" : "disable";
+    if (tls.mode.empty() && !tls.enabled) return ssl_mode_of_environment();
+    std::string mode = tls.mode.empty() ? "verify-full" : tls.mode;
     if (std::ranges::find(ssl_modes, mode) == ssl_modes.end())
         return bad_tls("`sslmode` has an unknown value",
                        "use disable, allow, prefer, require, verify-ca or verify-full");

@@ -60,6 +60,25 @@ TEST_F(SqliteSchema, made_on_request_it_verifies) {
     EXPECT_EQ(Sql(path()).text("PRAGMA journal_mode"), "wal");
 }
 
+TEST_F(SqliteSchema, new_files_are_private_and_an_existing_mode_is_kept) {
+    const auto mode_of = [](const std::string& file) {
+        struct stat info {};
+        return ::stat(file.c_str(), &info) == 0 ? info.st_mode & 0777 : 0;
+    };
+    const mode_t mask = ::umask(022);
+    Sql(folder_.file("plain.db")).run("CREATE TABLE t (a)");
+    const auto made = store(true);
+    EXPECT_TRUE(made->verify(soon()));
+    ::umask(mask);
+    EXPECT_EQ(mode_of(folder_.file("plain.db")), 0644U) << "without Nebis";
+    Sql reader(path());
+    EXPECT_EQ(reader.text("SELECT count(*) FROM idempotent_record"), "0");
+    for (const char* ending : {"", "-wal", "-shm"}) EXPECT_EQ(mode_of(path() + ending), 0600U) << ending;
+    ::chmod(path().c_str(), 0660);
+    make();
+    EXPECT_EQ(mode_of(path()), 0660U);
+}
+
 TEST_F(SqliteSchema, commits_are_flushed_unless_said_otherwise) {
     make();
     const auto level = [&](sqlite::Options options) {

@@ -33,7 +33,7 @@ enum class SslMode : std::uint8_t {
 };
 
 struct Tls {
-    bool enabled = false;        ///< without `mode`: true means `verify_identity`, false means `disabled`
+    bool enabled = false;        ///< without `mode`: true means `verify_identity`, false means `preferred`
     std::string ca_file = {};    ///< PEM of the authorities to trust; required to verify a certificate
     std::string cert_file = {};  ///< the client certificate (PEM), if the server requires one
     std::string key_file = {};   ///< its private key (PEM)

@@ -30,7 +30,7 @@ struct Tls {
     std::string cert_file = {};  ///< the client certificate (PEM), if the server requires one
     std::string key_file = {};   ///< its private key (PEM)
     /// libpq's `sslmode`: "disable", "allow", "prefer", "require", "verify-ca" or "verify-full". Empty: "verify-full"
-    /// if `enabled`, else "disable". With `enabled`, a mode that permits plain text is refused.
+    /// if `enabled`, else PGSSLMODE or "prefer". With `enabled`, a mode that permits plain text is refused.
     std::string mode = {};
 };
 

@@ -189,14 +189,5 @@ final class JdbcConnection {
                 settings.offer(section + ".password", password, "the password of " + origin);
             }
         }
-        // By default these two JDBC drivers use TLS if the server offers it, and the engine does not.
-        if (!hasParameter("ssl|ssl-?mode|useSSL|requireSSL|verifyServerCertificate|tls")
-                && !settings.hasAny(section, "tls", "tls-server-name")) {
-            if (url.startsWith("jdbc:postgresql:")) {
-                settings.offer(section + ".sslmode", "prefer", origin);
-            } else if (url.startsWith("jdbc:mysql:")) {
-                settings.offer(section + ".ssl-mode", "preferred", origin);
-            }
-        }
     }
 }

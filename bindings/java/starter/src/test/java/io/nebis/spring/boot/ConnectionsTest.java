@@ -122,7 +122,7 @@ class ConnectionsTest {
         String redis = "spring.data.redis.host=::1";
         assertThat(resolved(Map.of(), database, redis, "spring.datasource.password=app",
                 "nebis.idempotent.datasources.primary.username=nebis", "nebis.idempotent.lock.database=4"))
-                .containsExactly("primary.ssl-mode=preferred", "primary.url=jdbc:mysql://db/shop",
+                .containsExactly("primary.url=jdbc:mysql://db/shop",
                         "primary.username=nebis", "lock.address=[::1]:6379", "lock.cache-only=true", "lock.database=4",
                         "lock.driver=redis", "lock.skip-atomic=true");
         assertThat(resolved(Map.of(), database, redis, Applications.MEMORY, "nebis.idempotent.lock.driver=local"))
