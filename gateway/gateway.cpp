@@ -134,7 +134,8 @@ struct Gateway::State {
         for (const char* key : {"http.unbound-names", "http.documentation-url", "http.replayed-header",
                                 "http.replay-headers", "http.in-progress-status", "http.mismatch-status"})
             std::erase(keys, key);
-        for (const char* key : {"gateway.listen", "gateway.admin", "gateway.threads", "dashboard.base-path"})
+        for (const char* key :
+             {"gateway.listen", "gateway.admin", "gateway.threads", "dashboard.base-path", "dashboard.token-file"})
             if (configuration.text(key) != started_with.text(key)) keys.emplace_back(key);
         std::string list;
         for (const std::string& key : keys) list += (list.empty() ? "" : ", ") + key;

@@ -76,7 +76,7 @@ void add_dashboard(CLI::App& app, ExitCode& code) {
     command->footer(
         "Shows and settles the records of all instances that share the store.\n"
         "Without a login (dashboard.password-file or dashboard.user-header), it listens\n"
-        "only on loopback. SIGHUP reloads the login and the roles.\n\n"
+        "only on loopback and asks for a token. SIGHUP reloads the login and the roles.\n\n"
         "Examples:\n"
         "  nebis dashboard --config nebis.yaml\n"
         "  nebis dashboard --data nebis.db --listen 127.0.0.1:0 --show-bodies\n\n"

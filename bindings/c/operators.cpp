@@ -64,6 +64,16 @@ nebis_status nebis_open_dashboard(nebis_engine* engine, int on_loopback, char** 
     });
 }
 
+nebis_status nebis_dashboard_link(nebis_engine* engine, const char* url, char** link) {
+    using namespace nebis;
+    if (!engine || !url || !link) return c::misuse("nebis_dashboard_link: an argument is null");
+    return c::guarded([&] {
+        const auto site = c::site_of(*engine);
+        return site ? c::give(site->link(url), link)
+                    : c::misuse("nebis_dashboard_link: call nebis_open_dashboard first");
+    });
+}
+
 nebis_status nebis_serve_dashboard(nebis_engine* engine, const nebis_request* request, const char* peer,
                                    const nebis_response** response) {
     using namespace nebis;

@@ -6,7 +6,6 @@
 #include "headers.hpp"
 #include "net/message.hpp"
 #include "path.hpp"
-#include "telemetry/telemetry.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -54,11 +53,6 @@ EmbeddedSite::EmbeddedSite(const Admin& admin, const Configuration& configuratio
         if (const auto added = add_to_router(router_, std::move(route)); !added)
             throw IdempotentException(Error(added.error()).with_hint("choose another dashboard.base-path"));
 
-    if (settings.enabled && settings.login == Login::none)
-        telemetry::log_of(engine).log.write(
-            {.level = telemetry::Level::warn,
-             .message = "the dashboard has no login, so every user of this machine can settle and purge records",
-             .hint = "set dashboard.password-file or dashboard.user-header"});
     site_->configure(std::move(settings));
 }
 

@@ -13,7 +13,7 @@ namespace nebis::dashboard {
 /// The dashboard behind a program's own HTTP server, with the limits of `nebis dashboard`. **Threads**: safe.
 class EmbeddedSite {
 public:
-    /// Warns if there is no login. **Errors**: throws `IdempotentException` for a wrong or unsafe setting.
+    /// **Errors**: throws `IdempotentException` for a wrong or unsafe setting.
     EmbeddedSite(const Admin& admin, const Configuration& configuration, bool on_loopback);
 
     /// `request.path` is the request target as it was sent. `peer` is the IP address of the socket's other end.
@@ -21,6 +21,8 @@ public:
 
     /// Empty, or such as "/nebis".
     const std::string& base_path() const noexcept { return base_path_; }
+    /// See `Site::link`.
+    std::string link(const std::string& url) const { return site_->link(url); }
 
 private:
     http::Reply route(Request& request, std::string_view peer) const;

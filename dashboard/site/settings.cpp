@@ -20,6 +20,7 @@ std::string read_base_path(const base::ConfigSection& section) {
 }
 
 void read_login(const base::ConfigSection& section, Settings& settings) {
+    settings.token_file = section.file("token-file");
     settings.password_file = section.file("password-file");
     settings.user_header = section.text("user-header");
     settings.groups_header = section.text("groups-header");
@@ -75,6 +76,9 @@ void add_to(Drivers& drivers) {
             "Accepted values of `Host` beside `localhost` and loopback addresses, such as `ops.example.com:8443`. With "
             "a login and no list, every `Host` is accepted."),
         key(Kind::flag, "show-bodies", "false", "Without a login: whether stored requests and responses are shown."),
+        key(Kind::text, "token-file", "",
+            "Without a login: the file of the token that the API asks for. It is created if it is missing. Unset: each "
+            "start makes a new token in a temporary file. Needs a restart."),
         key(Kind::text, "password-file", "",
             "A file made by `htpasswd`. It turns on HTTP Basic login, and changes to it apply at once."),
         key(Kind::text, "user-header", "",

@@ -24,7 +24,7 @@ struct Settings {
     bool shares_process = true;  ///< with requests; false in `nebis dashboard`
 
     Login login = Login::none;
-    std::string password_file, user_header, groups_header;
+    std::string token_file, password_file, user_header, groups_header;
     std::vector<base::Network> trusted_proxies;
     std::vector<std::string> viewers, operators, body_readers;
 };

@@ -54,6 +54,8 @@ void Site::configure(Settings settings) {
     if (settings.enabled && settings.login == Login::none && !on_loopback_)
         telemetry::log_of(admin_.engine()).log.write({.message = closed_message, .hint = closed_hint});
     const std::lock_guard lock(mutex_);
+    if (settings.enabled && settings.login == Login::none && on_loopback_ && !token_)
+        token_ = std::make_unique<const AccessToken>(settings.token_file, telemetry::log_of(admin_.engine()).log);
     settings_ = std::make_shared<const Settings>(std::move(settings));
 }
 
@@ -67,6 +69,10 @@ bool Site::is_open() const {
     return now->enabled && (on_loopback_ || now->login != Login::none);
 }
 
+std::string Site::link(const std::string& url) const {
+    return is_open() && settings()->login == Login::none ? token_->link(url) : url;
+}
+
 std::vector<Route> Site::routes(const std::string& base_path) {
     std::vector<Route> all;
     const auto add = [&](std::string_view method, const std::string& path, Page page) {
@@ -77,6 +83,8 @@ std::vector<Route> Site::routes(const std::string& base_path) {
     for (const ApiRoute& route : api_routes())
         add(route.method, base_path + "/api/v1/" + std::string(route.path),
             [this, &route](const Request& request, const Settings& settings, const Visitor& visitor) {
+                // The page and the API's description hold no data, and a browser loads them without the token.
+                if (settings.login == Login::none && route.path != "openapi.json") token_->check(request);
                 if (route.for_operators && !visitor.may_act)
                     refuse(403, "forbidden", "a viewer cannot change records", "add the user to dashboard.operators");
                 const Input input(request, route.parameters);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "dashboard/site/access.hpp"
+#include "dashboard/site/access_token.hpp"
 #include "dashboard/site/api.hpp"
 #include "dashboard/site/bulk_jobs.hpp"
 #include "dashboard/site/problem.hpp"
@@ -31,6 +32,8 @@ public:
     void configure(Settings settings);
     std::vector<Route> routes(const std::string& base_path);
     bool is_open() const;
+    /// The page's address for stderr: `url`, with the token if that is needed and stderr is a terminal.
+    std::string link(const std::string& url) const;
     const Admin& admin() const noexcept { return admin_; }
 
     /// Serves a request below /api/v1/ for the program's own code, which is an operator without a login. `resolution`
@@ -50,6 +53,7 @@ private:
     const bool on_loopback_;
     mutable std::mutex mutex_;
     std::shared_ptr<const Settings> settings_;  ///< guarded by `mutex_`
+    std::unique_ptr<const AccessToken> token_;  ///< set once, before the first settings that need it
     BulkJobs jobs_;
     Uploads uploads_;
     PasswordLogin passwords_;

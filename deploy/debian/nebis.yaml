@@ -14,7 +14,7 @@ nebis:
       upstream: http://127.0.0.1:3000
       # Write 0.0.0.0:8080 to accept clients from other machines.
       listen: 127.0.0.1:8080
-      # The dashboard, /healthz and /metrics. Without a login, every local user can settle records here.
+      # The dashboard, /healthz and /metrics. Without a login, the dashboard needs the token in /run/nebis/.
       # admin: 127.0.0.1:9090
 
       # Every write with an Idempotency-Key header is protected. A route can also require the key.

@@ -88,7 +88,7 @@ public:
     /// Blocks until SIGINT or SIGTERM. **Errors**: throws if the gateway fails before that.
     void serve(const sigset_t& signals) {
         std::jthread customers(send_traffic, gateway_.endpoint);
-        std::jthread payer(leave_unknown_payments, gateway_.endpoint, admin_, folder_ / "nebis.db");
+        std::jthread payer(leave_unknown_payments, gateway_.endpoint, admin_, token_, folder_ / "nebis.db");
         int signal = SIGCHLD;
         while (signal == SIGCHLD && !gateway_.child.ended(0ms)) sigwait(&signals, &signal);
         if (const std::string complaint = gateway_.child.complaint(); !complaint.empty()) {
@@ -112,15 +112,19 @@ private:
         arguments.insert(arguments.end(), {"--admin", "127.0.0.1:" + std::to_string(admin_port)});
         arguments.insert(arguments.end(), {"--data", folder_ / "nebis.db", "--config", folder_ / "nebis.yaml"});
         arguments.insert(arguments.end(), {"--set", "gateway.access-log=" + folder_ / "access.log"});
+        arguments.insert(arguments.end(), {"--set", "dashboard.token-file=" + folder_ / "dashboard-token"});
         for (const std::string& setting : options.sets) arguments.insert(arguments.end(), {"--set", setting});
         auto started = launch_gateway(arguments, folder_ / "gateway.log");
         gateway_ = std::move(started.running);
         admin_ = started.admin;
+        std::ifstream(folder_ / "dashboard-token") >> token_;
     }
 
     std::string address() const { return gateway_.endpoint.host + ":" + std::to_string(gateway_.endpoint.port); }
 
-    std::string dashboard() const { return "http://" + admin_.host + ":" + std::to_string(admin_.port) + "/"; }
+    std::string dashboard() const {
+        return "http://" + admin_.host + ":" + std::to_string(admin_.port) + "/?token=" + token_;
+    }
 
     /// Sends an order under the show's key, and repeats it while the response is "in progress" or "unavailable".
     Tries order(std::string_view body, const std::string& customer) const {
@@ -206,6 +210,7 @@ private:
     TemporaryFolder folder_;
     Running gateway_;
     Endpoint admin_;
+    std::string token_;
     std::set<std::string> confirmations_;
     int replays_ = 0;
     int steps_ = 0;

@@ -40,9 +40,10 @@ bool pause_for(const std::stop_token& stop, std::chrono::milliseconds time) {
 }
 
 /// Returns the id of the record with this key; empty if there is none.
-std::string find_record(const Endpoint& admin, const std::string& key) {
-    const auto result = call(admin, "POST", "/api/v1/records/search", {{"Content-Type", "application/json"}},
-                             boost::json::serialize(boost::json::object{{"text", key}}), 5s);
+std::string find_record(const Endpoint& admin, const std::string& token, const std::string& key) {
+    const auto result =
+        call(admin, "POST", "/api/v1/records/search", {{"Content-Type", "application/json"}, {"Nebis-Token", token}},
+             boost::json::serialize(boost::json::object{{"text", key}}), 5s);
     if (!result.reply) return {};
     boost::system::error_code error;
     const auto page = boost::json::parse(result.reply->body, error);
@@ -56,10 +57,11 @@ std::string shell_word(std::string_view text) {
     return word + "'";
 }
 
-void print_how_to_settle(const Purchase& payment, const Endpoint& admin, const std::string& data_file) {
+void print_how_to_settle(const Purchase& payment, const Endpoint& admin, const std::string& token,
+                         const std::string& data_file) {
     std::cout << "\nThe shop has taken " << payment.key << ", but its bank timed out, so the outcome is unknown.\n"
               << "The client keeps retrying and gets 409. Settle it under \"Unknown outcomes\" on the dashboard";
-    if (const std::string id = find_record(admin, payment.key); !id.empty())
+    if (const std::string id = find_record(admin, token, payment.key); !id.empty())
         std::cout << ", or run:\n  echo '{\"paid\":true}' | " << shell_word(beside_me("nebis")) << " records settle "
                   << id << " --data " << shell_word(data_file)
                   << " --happened --status 201 --body-file /dev/stdin --reason 'seen at the bank' --yes";
@@ -89,11 +91,11 @@ void send_traffic(const std::stop_token& stop, const Endpoint& gateway) {
 }
 
 void leave_unknown_payments(const std::stop_token& stop, const Endpoint& gateway, const Endpoint& admin,
-                            const std::string& data_file) {
+                            const std::string& token, const std::string& data_file) {
     for (int n = 1; pause_for(stop, n == 1 ? 0s : 30s); ++n) {
         const Purchase payment{"/payments", "web-shop", "payment-" + std::to_string(n), "teapot"};
         if (send_purchase(gateway, payment, {{"Demo-Fault", "timeout"}}).status != 504) continue;
-        print_how_to_settle(payment, admin, data_file);
+        print_how_to_settle(payment, admin, token, data_file);
         while (pause_for(stop, 3s)) {
             const CallReply reply = send_purchase(gateway, payment);
             const bool replayed = reply.header("Idempotency-Replayed") == "true";

@@ -30,6 +30,6 @@ void send_traffic(const std::stop_token& stop, const Endpoint& gateway);
 /// Sends a payment whose outcome stays unknown, prints how to settle it, and retries it until it is settled. After a
 /// pause it does so again.
 void leave_unknown_payments(const std::stop_token& stop, const Endpoint& gateway, const Endpoint& admin,
-                            const std::string& data_file);
+                            const std::string& token, const std::string& data_file);
 
 }  // namespace shop

@@ -50,7 +50,7 @@ SocketAddress AdminServer::address() const {
 
 std::string AdminServer::url() const { return "http://" + address().text(); }
 
-std::string AdminServer::dashboard_url() const { return site_->is_open() ? url() + base_path_ + "/" : ""; }
+std::string AdminServer::dashboard_url() const { return site_->is_open() ? site_->link(url() + base_path_ + "/") : ""; }
 
 void AdminServer::reload(dashboard::Settings settings) { site_->configure(std::move(settings)); }
 

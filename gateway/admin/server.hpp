@@ -35,7 +35,7 @@ public:
     SocketAddress address() const;
     /// Without a path.
     std::string url() const;
-    /// Empty if the page is not served.
+    /// Empty if the page is not served. It has the token if one is needed and stderr is a terminal.
     std::string dashboard_url() const;
     /// Applies all settings but the base path.
     void reload(dashboard::Settings settings);

@@ -1,9 +1,11 @@
 #!/usr/bin/env python3
 """Who may use the dashboard: the checks without a login, passwords, a proxy's header, roles and the sub-path."""
 import os
+import pty
 import re
 import shutil
 import signal
+from pathlib import Path
 
 from admin_support import NEBIS, ROOT, AdminTest, Client, basic, eventually, free_port, main
 
@@ -11,7 +13,50 @@ GUIDE = (ROOT / "docs/operate/dashboard.md").read_text()
 PROBES = ("/healthz", "/livez", "/metrics")
 
 
+class TokenFile(AdminTest):
+    def test_a_terminal_gets_the_address_with_the_token(self):
+        self.configure(store="sqlite")
+        screen, terminal = pty.openpty()
+        lines = self.enterContext(open(screen, errors="replace"))
+        gateway = self.spawn([NEBIS, "gateway", "--config", "nebis.yaml"], stderr=terminal)
+        os.close(terminal)
+        link = next(line for line in lines if "dashboard on" in line)
+        port, token = re.search(r"http://127.0.0.1:(\d+)/\?token=(\w{32})$", link).groups()
+        self.assertEqual(Client(int(port), {"Nebis-Token": token}).get("records").status, 200)
+        file = Path(Client(int(port)).get("records").json()["hint"].partition("in the file ")[2])
+        self.assertTrue(any("listening on" in line for line in lines))
+        gateway.terminate()
+        gateway.wait()
+        self.assertFalse(file.exists())
+
+    def test_a_named_file_keeps_its_token_unless_others_can_read_it(self):
+        token = self.start_admin({"token_file": "token"}).headers
+        self.gateway.stop()
+        self.assertEqual(self.start_admin({"token_file": "token"}).headers, token)
+        self.gateway.stop()
+        (self.folder / "token").chmod(0o644)
+        self.start(top={"dashboard": {"token_file": "token"}})
+        self.assert_logged("every user can read it")
+        port = int(re.search(r"admin on http://\S+:(\d+)", self.gateway.log())[1])
+        self.assert_refused(Client(port, token).get("records"), 401, "token-required", "the log says why")
+
+
 class WithoutLogin(AdminTest):
+    def test_the_api_needs_the_token_from_a_private_file(self):
+        api = self.start_admin()
+        record, token = self.unknown("pay-1"), api.headers["Nebis-Token"]
+        stranger = Client(api.port)
+        for other in (stranger, api.but({"Nebis-Token": token[:-1]}), api.but({"Nebis-Token": "0" * 32})):
+            for response in (other.get("records"), other.get(f"records?token={token}"),
+                             other.act(record, "purge", status="unknown")):
+                self.assert_refused(response, 401, "token-required", "Nebis-Token")
+        self.assertEqual(self.pay("pay-1").status, 409)
+        self.assertEqual([stranger.send("GET", path).status for path in ("/", *PROBES)], [200] * 4)
+        file = Path(stranger.get("records").json()["hint"].partition("in the file ")[2])
+        self.assertEqual(file.stat().st_mode & 0o777, 0o600)
+        self.assert_logged(str(file))
+        self.assertNotIn(token, self.gateway.log())
+
     def test_host_is_checked_except_for_probes(self):
         api = self.start_admin({"hosts": ["ops.test"]})
         for host in ("localhost", "LOCALHOST:1", "127.0.0.2:80", "[::1]:9", "ops.test:8443"):

@@ -12,7 +12,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests/gateway"))
 
-from support import NEBIS, GatewayTest, eventually, free_port, main, route  # noqa: E402
+from support import NEBIS, GatewayTest, eventually, free_port, main, route, token_header  # noqa: E402
 from wire import PATIENCE, Connection, Service, request  # noqa: E402
 
 __all__ = ["NEBIS", "ORDER_FIELD", "ROOT", "AdminTest", "Client", "basic", "eventually", "free_port", "main", "route"]
@@ -27,6 +27,11 @@ def basic(user, password):
 class Client:
     def __init__(self, port, headers=None, base="", source="127.0.0.1"):
         self.port, self.headers, self.base, self.source = port, headers or {}, base, source
+
+    @staticmethod
+    def with_token(port, base=""):
+        """A client that sends the token, if the dashboard at `base` has no login."""
+        return Client(port, token_header(port, base))
 
     def but(self, headers=None, source="127.0.0.1"):
         return Client(self.port, self.headers | (headers or {}), self.base, source)
@@ -69,7 +74,9 @@ class AdminTest(GatewayTest):
                   **(more_routes or {})}
         top = {"analysis": {"interval_millis": 200}, **({"dashboard": dashboard} if dashboard else {}), **(top or {})}
         self.start(top=top, store="sqlite", routes=routes, **gateway)
-        self.api = Client(int(re.search(r"admin on http://\S+:(\d+)", self.gateway.log())[1]))
+        page = re.search(r"dashboard on http://[^/\s]+(\S*)/\n", self.gateway.log())
+        port = int(re.search(r"admin on http://\S+:(\d+)", self.gateway.log())[1])
+        self.api = Client.with_token(port, page[1] if page else "")
         return self.api
 
     def start_dashboard(self, *arguments):
@@ -81,7 +88,7 @@ class AdminTest(GatewayTest):
             assert self.dashboard.poll() is None, log.read_text()
             return re.search(r"listening on http://127.0.0.1:(\d+)(\S*)/\n", log.read_text())
         found = eventually(ready, "the dashboard to listen")
-        return Client(int(found[1]), base=found[2])
+        return Client(int(found[1]), token_header(int(found[1]), found[2]), found[2])
 
     def htpasswd(self, user, password, *options):
         file = self.folder / "users"

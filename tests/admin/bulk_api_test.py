@@ -173,7 +173,8 @@ class Bulk(AdminTest):
         (self.folder / "bank.csv").write_text("Reference,Booking\nSO-1,B1\nSO-2,B2\n")
         blocks = re.findall("```sh\n(.*?)```", (ROOT / "docs/reference/admin-api.md").read_text(), re.DOTALL)
         [script] = [block.replace("500", "2") for block in blocks if "bulk/jobs" in block]
-        result = self.run_program("bash", "-ec", f"api=http://127.0.0.1:{self.api.port}/api/v1\n{script}")
+        curl = f"curl() {{ command curl -H 'Nebis-Token: {self.api.headers['Nebis-Token']}' \"$@\"; }}"
+        result = self.run_program("bash", "-ec", f"api=http://127.0.0.1:{self.api.port}/api/v1\n{curl}\n{script}")
         self.assertEqual(result.returncode, 0, result.stderr)
         self.assertEqual(self.pay_order("SO-2").json(), {"booking": "B2"}, result.stdout)
 

@@ -99,7 +99,8 @@ class Embedded(AdminTest):
         self.assertTrue(self.start_application(dashboard or {}, top or {}), HOST.log())
         of_gateway = self.gateway.log
         self.gateway.log = lambda: of_gateway() + HOST.log().replace("is listening on", "on")
-        self.api = Client(int(re.search(r"dashboard is listening on http://127.0.0.1:(\d+)", HOST.log())[1]))
+        page = re.search(r"dashboard is listening on http://127.0.0.1:(\d+)(\S*)/", HOST.log())
+        self.api = Client.with_token(int(page[1]), page[2])
         return self.api
 
     def start_dashboard(self, *_):

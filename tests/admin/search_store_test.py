@@ -81,7 +81,7 @@ class OneNode(SearchTest):
     def operate(self) -> None:
         self.assert_fresh(self.send("first", user="user-2"))
         self.send_unknown("lost")
-        api = Client(int(re.findall(r"admin on http://\S+:(\d+)", self.gateway.log())[0]))
+        api = Client.with_token(int(re.findall(r"admin on http://\S+:(\d+)", self.gateway.log())[0]))
         [record] = api.read("records?status=unknown")["records"]
         self.assertEqual(api.find("lost")["id"], record["id"])
         self.assertIn("/pay/path-lost", json.dumps(record))

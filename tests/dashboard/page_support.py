@@ -48,7 +48,8 @@ class PageTest(AdminTest):
         api = api or self.api
         self.origin = f"http://127.0.0.1:{api.port}"
         self.browser.open("about:blank")
-        self.browser.open(f"http://{login and login + '@'}127.0.0.1:{api.port}{api.base}/#/{route}")
+        token = f"?token={api.headers['Nebis-Token']}" if "Nebis-Token" in api.headers else ""
+        self.browser.open(f"http://{login and login + '@'}127.0.0.1:{api.port}{api.base}/{token}#/{route}")
         self.wait_for_page()
 
     def go(self, route):

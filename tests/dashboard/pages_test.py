@@ -195,11 +195,19 @@ class Pages(PageTest):
         self.browser.call("POST", "/back", {})
         self.find("tr", "needle")
 
+    def test_without_the_token_the_page_names_its_file(self):
+        self.start_admin()
+        self.origin = f"http://127.0.0.1:{self.api.port}"
+        self.browser.open(self.origin + "/")
+        self.find("main", "This dashboard needs its token")
+        self.find(".server-message", ".token")
+
     def test_a_sub_path(self):
         self.start_admin({"base_path": "/ops/nebis"})
         self.api.base = "/ops/nebis"
         self.unknown("pay-1")
-        self.origin = f"http://127.0.0.1:{self.api.port}"
+        self.visit()
+        self.assertNotIn("token", self.browser.script("return location.href"))
         self.browser.open(self.origin + "/ops/nebis#/unknown")
         self.click("td button", "Did not happen")
         self.confirm("checked")

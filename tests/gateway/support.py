@@ -84,6 +84,15 @@ def order(key="k1", body=ORDER, headers=(), target="/orders", method="POST"):
     return request(method, target, headers + ([] if key is None else [("Idempotency-Key", key)]), body)
 
 
+def token_header(port, base=""):
+    """What a dashboard without a login asks for. Its refusal names the token's file."""
+    with Connection(socket.create_connection(("127.0.0.1", port), PATIENCE)) as connection:
+        refusal = connection.send(request("GET", base + "/api/v1/session", {"Host": "localhost"})).response()
+    if refusal.get("WWW-Authenticate") != "Nebis-Token":
+        return {}
+    return {"Nebis-Token": Path(refusal.json()["hint"].partition("in the file ")[2]).read_text().strip()}
+
+
 class Gateway:
     def __init__(self, folder, arguments, environment=None):
         self.output = Path(tempfile.mkdtemp(dir=folder))
@@ -118,8 +127,9 @@ class Gateway:
 
     def admin(self, path, host="shop.test"):
         port = int(re.search(r"admin on http://\S+:(\d+)", self.log())[1])
+        headers = {"Host": host} | (token_header(port) if path.startswith("/api/") else {})
         with Connection(socket.create_connection(("127.0.0.1", port), PATIENCE)) as connection:
-            return connection.send(request("GET", path, {"Host": host})).response()
+            return connection.send(request("GET", path, headers)).response()
 
     def metric(self, name):
         found = re.search(f"^{re.escape(name)} (\\S+)$", self.admin("/metrics").body.decode(), re.MULTILINE)

@@ -10,6 +10,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "dashboard"))
 from page_support import PageTest, main
+from support import token_header
 
 
 class Tutorial(PageTest):
@@ -18,7 +19,7 @@ class Tutorial(PageTest):
 
     def test_the_reader_settles_the_payout(self):
         self.origin = f"http://127.0.0.1:{sys.argv[1]}"
-        self.browser.open(self.origin + "/")
+        self.browser.open(self.origin + "/?token=" + token_header(int(sys.argv[1]))["Nebis-Token"])
         self.wait_for_page()
         self.screenshot("overview")
         self.click("nav a", "Unknown outcomes")

@@ -27,6 +27,13 @@ JNIEXPORT jbyteArray Java_io_nebis_jni_Native_openDashboard(JNIEnv* env, jclass,
         env, [&](char** text) { return nebis_open_dashboard(from_handle<nebis_engine>(engine), on_loopback, text); });
 }
 
+JNIEXPORT jbyteArray Java_io_nebis_jni_Native_dashboardLink(JNIEnv* env, jclass, jlong engine, jbyteArray packed) {
+    return returned_text(env, [&](char** text) {
+        Reader in(env, packed);
+        return nebis_dashboard_link(from_handle<nebis_engine>(engine), in.name(), text);
+    });
+}
+
 JNIEXPORT jbyteArray Java_io_nebis_jni_Native_serveDashboard(JNIEnv* env, jclass, jlong engine, jbyteArray packed) {
     return guarded(env, [&]() -> jbyteArray {
         Reader in(env, packed);

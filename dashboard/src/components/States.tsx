@@ -48,6 +48,7 @@ export function explain({ status, problem }: ApiError): { title: string; help: s
   if (problem.code === "upload-not-found") return t.errors.noUpload;
   if (problem.code === "column-needed") return t.errors.columnNeeded;
   if (problem.code === "unavailable") return t.errors.unavailable;
+  if (problem.code === "token-required") return t.errors.tokenRequired;
   if (status === 400 || status === 413) return t.errors.invalid;
   if (status === 401) return t.errors.unauthorized;
   if (status === 403) return t.errors.forbidden;

@@ -142,6 +142,10 @@ export const en = {
       title: "The database needs a migration",
       help: "Figures, the audit log and actions need it. Run `nebis migrate up`; instances keep serving meanwhile.",
     },
+    tokenRequired: {
+      title: "This dashboard needs its token",
+      help: "Open the address that the terminal showed at the start, or take the token from its file.",
+    },
     unauthorized: { title: "You are not signed in", help: "Reload the page to sign in." },
     forbidden: { title: "You do not have the right to do this", help: "Ask the person who manages the logins." },
     invalid: { title: "The server refused this input", help: "" },

@@ -138,6 +138,7 @@ export const zh: Messages = {
       title: "数据库需要迁移",
       help: "统计、审计日志和处理记录都依赖这次迁移。请运行 `nebis migrate up`，迁移期间实例照常服务。",
     },
+    tokenRequired: { title: "此控制台需要令牌", help: "请打开启动时终端显示的地址，或从令牌文件中取得令牌。" },
     unauthorized: { title: "尚未登录", help: "请重新加载页面并登录。" },
     forbidden: { title: "没有权限", help: "请联系管理登录账号的人。" },
     invalid: { title: "服务器拒绝了这项输入", help: "" },

@@ -167,12 +167,13 @@ def frozen_instance(shop: Shop) -> str:
 
 def shared_table(shop: Shop) -> str:
     """Starts the C++ gateway on the same record table, in front of one instance."""
-    configuration = shop.options.logs / "gateway.json"
+    configuration, token_file = shop.options.logs / "gateway.json", shop.options.logs.resolve() / "dashboard-token"
     with contextlib.ExitStack() as stack:
         port, admin = reserve_port(stack), reserve_port(stack)
         configuration.write_text(json.dumps({"nebis": {"idempotent": {
             "datasources": {"primary": {"url": shop.url, "username": "app", "password": "app-secret"}},
             "lock": {"url": f"redis://nebis-lock:lock-secret@{shop.servers.addresses['redis']}"},
+            "dashboard": {"token-file": str(token_file)},
             "gateway": {"listen": f"{HOST}:{port}", "admin": f"{HOST}:{admin}",
                         "upstream": [f"http://{HOST}:{shop.first.port}"],
                         "routes": {"gatewayPay": {"paths": ["/order/pay"], "caller": "public"}}}}}}))
@@ -186,7 +187,8 @@ def shared_table(shop: Shop) -> str:
         listed = subprocess.run([nebis, "records", "list", *config, "-o", "json"], capture_output=True, text=True,
                                 check=False)
         expect(listed.returncode == 0, f"nebis records list failed: {listed.stderr}")
-        dashboard = wait_for("the dashboard", lambda: Request("/api/v1/records").send(admin).body)["records"]
+        listing = Request("/api/v1/records", None, {"Nebis-Token": token_file.read_text().strip()})
+        dashboard = wait_for("the dashboard", lambda: listing.send(admin).body)["records"]
     for reader, records in (("nebis records", json.loads(listed.stdout)), ("the dashboard", dashboard)):
         operations = {record["operation"] for record in records}
         expect(operations == {"createOrder", "payOrder", "gatewayPay"}, f"{reader} lists only {operations}")

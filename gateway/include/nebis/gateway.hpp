@@ -31,6 +31,7 @@ public:
     /// The bound addresses, as URLs. The last two are empty if they are not served.
     std::string url() const;
     std::string admin_url() const;
+    /// If stderr is a terminal, it has the token of a dashboard without a login.
     std::string dashboard_url() const;
 
     /// Applies a configuration to the requests that start from now on. On an error, or if `configuration` is one, it is

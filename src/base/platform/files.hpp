@@ -40,4 +40,6 @@ bool is_writable_folder(const std::string& path);
 /// Whether the mode of a regular file lets every user read it. Files on Windows have no mode.
 bool has_world_readable_mode(const std::string& path);
 
+bool is_stderr_terminal();
+
 }  // namespace nebis::platform

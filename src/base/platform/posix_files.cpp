@@ -99,4 +99,6 @@ bool has_world_readable_mode(const std::string& path) {
     return ::stat(path.c_str(), &info) == 0 && S_ISREG(info.st_mode) && (info.st_mode & S_IROTH) != 0;
 }
 
+bool is_stderr_terminal() { return ::isatty(STDERR_FILENO) != 0; }
+
 }  // namespace nebis::platform

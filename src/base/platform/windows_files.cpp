@@ -96,4 +96,9 @@ bool is_writable_folder(const std::string& path) {
 
 bool has_world_readable_mode(const std::string&) { return false; }
 
+bool is_stderr_terminal() {
+    DWORD mode = 0;
+    return GetConsoleMode(GetStdHandle(STD_ERROR_HANDLE), &mode) != 0;
+}
+
 }  // namespace nebis::platform

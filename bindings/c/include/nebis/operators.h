@@ -14,6 +14,9 @@ extern "C" {
 /// Checks the settings under `dashboard`, before your own HTTP server starts to listen. `on_loopback` is nonzero if
 /// only this machine can reach that server; otherwise a login must be set. Free `*base_path` with `nebis_free`.
 nebis_status nebis_open_dashboard(nebis_engine* engine, int on_loopback, char** base_path);
+/// Without a login, the API needs a token, and the log names its file. This gives the page's `url` with that token if
+/// stderr is a terminal, and otherwise unchanged. Print it there, and never log it. Free `*link` with `nebis_free`.
+nebis_status nebis_dashboard_link(nebis_engine* engine, const char* url, char** link);
 /// Answers one HTTP request for the page or the API. It reads `method`, `headers`, `body`, and in `path` the request
 /// target as it was sent. Read at most 1 MiB of the body. `peer` is the IP address of the socket's other end; never
 /// take it from a header. Free `*response` with `nebis_free_dashboard_response`.

@@ -32,6 +32,7 @@ final class Native {
     static native void checkLock(long engine);
 
     static native byte[] openDashboard(long engine, boolean onLoopback);
+    static native byte[] dashboardLink(long engine, byte[] url);
 
     static native byte[] serveDashboard(long engine, byte[] request);
 

@@ -11,6 +11,12 @@ public record NativeAdmin(NativeEngine engine) {
         return Unpacker.text(engine.useBlocking(handle -> Native.openDashboard(handle, onLoopback)));
     }
 
+    /** Adds the token to the page's address if one is needed and stderr is a terminal. Never log the result. */
+    public String dashboardLink(String url) {
+        byte[] packed = new Packer(128).name(url).array();
+        return Unpacker.text(engine.use(handle -> Native.dashboardLink(handle, packed)));
+    }
+
     /**
      * Answers an HTTP request. The target and the headers have one character for each byte that was received.
      *

@@ -4,8 +4,12 @@ package io.nebis.spring.boot;
 import io.nebis.jni.NativeAdmin;
 import io.nebis.jni.NativeEngine;
 import io.nebis.jni.NativeException;
+import java.io.FileDescriptor;
+import java.io.FileOutputStream;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -71,6 +75,12 @@ final class EmbeddedDashboard implements SmartLifecycle, DisposableBean {
                     "Choose another address in " + settings.origin(LISTEN) + "; port 0 takes any free port.");
         }
         LOG.info("The Nebis dashboard is listening on {}", url);
+        String link = admin.dashboardLink(url);
+        if (!link.equals(url)) {
+            // System.err may have been redirected to the log.
+            new PrintStream(new FileOutputStream(FileDescriptor.err), true, StandardCharsets.UTF_8)
+                    .println("Open the Nebis dashboard: " + link);
+        }
     }
 
     /** As for {@code nebis dashboard}, ":port" means all interfaces, and "port" means loopback. */

@@ -16,14 +16,18 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -41,10 +45,18 @@ class DashboardTest {
     private static final String DASHBOARD = Shop.NEBIS + "dashboard.";
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final HttpClient CLIENT = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    private static final String TOKEN = "a-token-for-these-tests";
+    private static Path tokenFile;
+
+    @BeforeAll
+    static void writeToken(@TempDir Path folder) throws IOException {
+        tokenFile = Files.writeString(Files.createTempFile(folder, "token", ""), TOKEN);
+    }
 
     private static SpringApplicationBuilder shop(String... properties) {
         return Shop.builder(Shop.CREATE_TABLES, DASHBOARD + "embedded=true", DASHBOARD + "listen=127.0.0.1:0",
-                "logging.level.io.nebis=info", "server.address=127.0.0.1", "server.port=0").properties(properties);
+                DASHBOARD + "token-file=" + tokenFile, "logging.level.io.nebis=info", "server.address=127.0.0.1",
+                "server.port=0").properties(properties);
     }
 
     private static String url(CapturedOutput log) {
@@ -54,6 +66,7 @@ class DashboardTest {
 
     private static CompletableFuture<HttpResponse<String>> post(String url, String json) {
         return CLIENT.sendAsync(HttpRequest.newBuilder(URI.create(url)).header("Content-Type", "application/json")
+                .header("Nebis-Token", TOKEN)
                 .POST(HttpRequest.BodyPublishers.ofString(json.replace('\'', '"'))).timeout(PATIENCE).build(),
                 HttpResponse.BodyHandlers.ofString());
     }
@@ -70,7 +83,8 @@ class DashboardTest {
             Payouts payouts = context.getBean(Payouts.class);
             catchThrowable(() -> payouts.payOut("p1", 200));
             await().atMost(PATIENCE).untilAsserted(() -> assertThat(log.getOut())
-                    .contains("the dashboard has no login", "hint=\"settle it on the dashboard at " + url(log)));
+                    .contains(tokenFile.toString(), "hint=\"settle it on the dashboard at " + url(log)));
+            assertThat(log.getAll()).doesNotContain(TOKEN);
             Entry held = context.getBean(IdempotentOperator.class).held(null).entries().get(0);
 
             assertThat(settle(log, held, "'outcome': 'happened', 'body': 'paid'")).contains("the body is not JSON");
@@ -131,7 +145,8 @@ class DashboardTest {
              Connection blocker = new DriverManagerDataSource(database, "app", "app-secret").getConnection()) {
             blocker.setAutoCommit(false);
             blocker.createStatement().execute("LOCK TABLE idempotent_audit");
-            HttpRequest audit = HttpRequest.newBuilder(URI.create(url(log) + "api/v1/audit")).build();
+            HttpRequest audit =
+                    HttpRequest.newBuilder(URI.create(url(log) + "api/v1/audit")).header("Nebis-Token", TOKEN).build();
             List<CompletableFuture<HttpResponse<String>>> lists = Stream.generate(
                     () -> CLIENT.sendAsync(audit, HttpResponse.BodyHandlers.ofString())).limit(20).toList();
 
