@@ -62,7 +62,8 @@ constexpr ProblemType table[] = {
      "This request was already submitted. It was not executed again, and the first response is not replayed.",
      "No action is needed. The first request was accepted."},
     {"done-not-stored", 409, "Completed, response not stored",
-     "The request was executed, but its response was too large to store, or was lost after its commit. It was not "
+     "The request was executed, but its response was too large to store, held a password or login token, or was lost "
+     "after its commit. It was not "
      "executed again. `original-status` is the status of the first response, if there was one.",
      "Read the result through another resource."},
     // Never change this title: a replayed refusal must have the same bytes on every release in a fleet.

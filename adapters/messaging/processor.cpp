@@ -54,9 +54,10 @@ std::string short_utf8(std::string_view text) {
     return out;
 }
 
-std::string failure_text(const std::exception_ptr& failure) {
+std::string failure_text(const Engine& engine, const std::exception_ptr& failure) {
     const base::Thrown thrown = base::describe(failure);
-    return thrown.type + ": " + thrown.text;
+    const bool shows_text = thrown.type == "nebis::IdempotentException" || telemetry::log_of(engine).exception_text;
+    return shows_text ? thrown.type + ": " + thrown.text : thrown.type;
 }
 
 bool has_error_code(const Answer& answer, std::string_view code) {
@@ -283,7 +284,7 @@ private:
         const std::uint32_t spare = message(i).order_group != 0 ? crash_allowance / 2 : 0;
         if (!options_.detects_outages && !is_resent(message(i)) && answer.attempt > spare)
             failures = std::max(failures, answer.attempt - spare);
-        const std::string text = answer.failure ? failure_text(answer.failure) : answer.message;
+        const std::string text = answer.failure ? failure_text(state_.engine, answer.failure) : answer.message;
         const bool last_try =
             excused ? tries_[i].excused_failures + 1 >= max_excused_failures() : failures >= state_.retry.max_attempts;
         if (last_try || admin::has_steps(state_.operation)) {
@@ -300,7 +301,8 @@ private:
     Decision unknown(std::size_t i, const Answer& answer) const {
         // With `on-unknown: ask`, the resolver may know later.
         if (answer.retry_after.count() == 0 || tries_[i].failures + 1 >= state_.retry.max_attempts)
-            return park_for("outcome-unknown", answer.failure ? failure_text(answer.failure) : answer.message);
+            return park_for("outcome-unknown",
+                            answer.failure ? failure_text(state_.engine, answer.failure) : answer.message);
         Decision decision = later(i, "outcome-unknown", answer);
         decision.failure = true;
         return decision;
@@ -312,8 +314,9 @@ private:
             return answer.handler_ran && !answer.joined ? failed(i, answer) : later(i, "in-progress", answer);
         }
         if (!answer.recorded && !answer.unprotected) return later(i, "unavailable", answer);
-        if (answer.rejected) return park_for("rejected", answer.response.body);
-        return {.action = Action::acknowledge};
+        if (!answer.rejected) return {.action = Action::acknowledge};
+        if (telemetry::log_of(state_.engine).exception_text) return park_for("rejected", answer.response.body);
+        return park_for("rejected", answer.failure ? failure_text(state_.engine, answer.failure) : std::string());
     }
 
     Decision mismatch(std::size_t i, const Answer& answer) const {
@@ -326,7 +329,7 @@ private:
     Decision decide(std::size_t i, const Answer& answer) const {
         if (!message(i).unreadable.empty()) return park_for("invalid", message(i).unreadable);
         if (steps_[i] == Step::out_of_turn) return {.reason = "order"};
-        if (steps_[i] == Step::crashes && answer.failure) return park_for("poison", failure_text(answer.failure));
+        if (steps_[i] == Step::crashes && answer.failure) return park_for("poison", crashing_text);
         if (has_error_code(answer, "stopped")) return park_for("stopped", answer.error->message());
         if (is_left_unfinished(answer)) return failed(i, answer);
         switch (answer.outcome) {

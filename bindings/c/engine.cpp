@@ -11,6 +11,7 @@
 #include "nebis/health.hpp"
 #include "nebis/starter.hpp"
 #include "nebis/version.hpp"
+#include "payload/secrets.hpp"
 #include "policy.hpp"
 #include "runtime/engine/core.hpp"
 
@@ -291,8 +292,16 @@ nebis_status nebis_register_with_resolver(nebis_engine* engine, const char* name
 
 nebis_status nebis_operation_setting(nebis_operation* operation, const char* key, char** value) {
     if (!operation || !key || !value) return misuse("nebis_operation_setting: an argument is null");
-    return guarded(
-        [&] { return give(operation->open->configuration.operation_text(operation->policy, key).value(), value); });
+    return guarded([&] {
+        const nebis::Configuration& configuration = operation->open->configuration;
+        const std::string_view name = key;
+        if (name == "log.exception-text") return give(configuration.text(name), value);
+        if (name == "unstored-members") {
+            const bool seals = !configuration.settings().seal.keys.empty();
+            return give(std::string(seals ? std::string_view() : nebis::payload::secret_names), value);
+        }
+        return give(configuration.operation_text(operation->policy, name).value(), value);
+    });
 }
 
 nebis_status nebis_argument_noise(nebis_operation* operation, char** pointers) {

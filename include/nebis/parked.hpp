@@ -25,7 +25,7 @@ struct ParkedMessage {
     /// the first one that the operation has consumed.
     std::string dead_letter = {};
     std::string reason = {};
-    std::string detail = {};  ///< empty if `log.exception-text` is off or records are sealed
+    std::string detail = {};  ///< empty if records are sealed
     std::string position = {};
     std::string record_id = {};  ///< empty if the message has no key
     StoreMillis parked_at = 0;

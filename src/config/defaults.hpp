@@ -220,7 +220,7 @@ struct HttpSettings {
 };
 
 struct LogSettings {
-    bool exception_text = true;  ///< log what() of a handler's exception beside its type
+    bool exception_text = false;  ///< log what() of a handler's exception beside its type
 };
 
 struct ReportingSettings {

@@ -71,8 +71,19 @@ protected:
     test::TemporaryFolder folder_;
 };
 
+TEST_F(AdminTest, KeepsOnlyTheTypeOfAnException) {
+    serve({keyed("k")}, times_out);
+    const RecordView view = only(tool().list({.statuses = {RecordStatus::unknown}}));
+    ASSERT_TRUE(view.cause);
+    EXPECT_EQ(view.cause->exception_type, "std::runtime_error");
+    EXPECT_EQ(view.cause->detail, "");
+}
+
 TEST_F(AdminTest, ShowsTheExceptionWithoutTheKey) {
-    serve({keyed("secret-key-1", "alice", "req-1")}, times_out);
+    {
+        const Engine engine = service({"log.exception-text=true"});
+        engine.run(pay(engine), keyed("secret-key-1", "alice", "req-1"), times_out);
+    }
     const RecordView view = only(tool().list({.statuses = {RecordStatus::unknown}}));
     ASSERT_TRUE(view.cause);
     EXPECT_EQ(view.cause->kind, "exception");

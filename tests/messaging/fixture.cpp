@@ -11,8 +11,9 @@ namespace nebis::test {
 
 std::string write_configuration(const TemporaryFolder& folder, const std::string& broker_settings) {
     std::ofstream(folder.file("nebis.yaml"))
-        << "nebis:\n  idempotent:\n    datasources:\n      primary: {driver: sqlite, path: " << folder.file("nebis.db")
-        << ", create-schema: true}\n    brokers:\n      test: {" << broker_settings
+        << "nebis:\n  idempotent:\n    log: {exception-text: true}\n    datasources:\n      primary: {driver: sqlite, "
+           "path: "
+        << folder.file("nebis.db") << ", create-schema: true}\n    brokers:\n      test: {" << broker_settings
         << ", retry: {max-attempts: 3, min-delay-millis: 20, max-delay-millis: 300}}\n";
     return folder.file("nebis.yaml");
 }

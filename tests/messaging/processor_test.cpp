@@ -154,7 +154,16 @@ TEST_F(MessageProcessor, a_loop_without_counts_gets_growing_delays_and_then_a_de
     EXPECT_EQ(processor.process(message).delay.count(), 1000);
     const Decision last = processor.process(message);
     EXPECT_EQ(word(last), "park poison");
-    EXPECT_LE(last.detail.size(), 1000U);
+    EXPECT_EQ(last.detail, "nebis::NotExecuted");
+}
+
+TEST_F(MessageProcessor, a_parked_message_gets_the_text_of_an_exception_only_on_request) {
+    const auto refuse = [](const Message&) { throw Rejected(std::string(5000, 'x')); };
+    EXPECT_EQ(make(refuse).process({.id = "a"}).detail, "nebis::Rejected");
+    engine_ = test::sqlite_engine(folder_, "log: {exception-text: true}").value();
+    const std::string detail = make(refuse).process({.id = "b"}).detail;
+    EXPECT_THAT(detail, testing::HasSubstr("xxx"));
+    EXPECT_LE(detail.size(), 1000U);
 }
 
 TEST_F(MessageProcessor, a_message_that_was_begun_too_often_is_parked_without_a_run_until_it_is_sent_again) {

@@ -13,6 +13,10 @@
 #include "parked/entries.hpp"
 #include "parking_rules.hpp"
 #include "runtime/context/operation_state.hpp"
+#include "telemetry/telemetry.hpp"
+
+#include <algorithm>
+#include <cctype>
 
 namespace messaging = nebis::messaging;
 
@@ -112,6 +116,16 @@ void nebis_delivery::check_crashes() {
     park_if(true, "poison", messaging::crashing_text);
 }
 
+/// The "TYPE" of "TYPE: text". Without a colon, only a qualified name is taken for one.
+std::string_view nebis_delivery::exception_type_in(std::string_view detail) {
+    const std::string_view type = detail.substr(0, detail.find(": "));
+    const bool is_name = std::ranges::all_of(type, [](char c) {
+        return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '.' || c == '$' || c == '_' || c == ':';
+    });
+    const bool is_qualified = type.size() < detail.size() || type.find_first_of(".:") != std::string_view::npos;
+    return is_name && is_qualified ? type : std::string_view();
+}
+
 void nebis_delivery::report(nebis_handling handling, std::string_view problem, std::string_view detail) {
     switch (handling) {
         case NEBIS_HANDLED: consumer_->failures->succeeded(); break;
@@ -121,7 +135,9 @@ void nebis_delivery::report(nebis_handling handling, std::string_view problem, s
                 true, "maybe-duplicate",
                 "the message has no id, and the same content as an earlier one; give messages an id, or name a key");
         case NEBIS_HANDLER_FAILED:
-        case NEBIS_HANDLER_REFUSED: return after_failure(handling == NEBIS_HANDLER_REFUSED, detail);
+        case NEBIS_HANDLER_REFUSED:
+            if (!nebis::telemetry::log_of(processor_.engine()).exception_text) detail = exception_type_in(detail);
+            return after_failure(handling == NEBIS_HANDLER_REFUSED, detail);
         case NEBIS_NOT_HANDLED: return after_problem(problem, detail);
         case NEBIS_UNREADABLE: return park_if(parks_unknown(), "invalid", detail);
     }

@@ -33,6 +33,7 @@ private:
     void check_expiry();
     void check_crashes();
 
+    static std::string_view exception_type_in(std::string_view detail);
     void after_failure(bool refused, std::string_view detail);
     void after_problem(std::string_view problem, std::string_view detail);
     void after_unknown(std::string_view detail);

@@ -59,7 +59,7 @@ Result<void> ParkedIndex::write(Changes& changes, std::chrono::milliseconds step
     if (auto written = write_parked_pages(changes.audits, put_audits); !written) return written;
 
     for (auto& [name, entry] : changes.entries) {
-        if (entry && (!context.settings.log.exception_text || context.sealing->on())) entry->message.detail.clear();
+        if (entry && context.sealing->on()) entry->message.detail.clear();
         notes.push_back(entry ? parked_note(*entry) : Note{parked_topic, name, "{}", 0});
     }
     if (auto written = write_parked_pages(notes, put); !written) return written;

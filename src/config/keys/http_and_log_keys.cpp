@@ -178,8 +178,8 @@ std::vector<Row> cors_and_log_rows() {
         {.path = "log.exception-text",
          .field = [](T& t) -> Field { return &t.settings.log.exception_text; },
          .kind = Kind::flag,
-         .about = "Log the text of a handler's exception beside its type. Turn it off if such texts can contain "
-                  "personal data or secrets."},
+         .about = "Put the text of a handler's exception beside its type in logs, notes and parked messages. Such "
+                  "texts often contain personal data."},
     };
 }
 

@@ -13,8 +13,10 @@ namespace nebis::runtime {
 
 struct ExecutionState;
 
-/// The response that a transaction runner writes: sealed if keys are configured, and a tombstone if the operation keeps
-/// no responses or the store cannot hold this one. Fails as `Sealer::seal` does.
+bool is_sealed(const ExecutionState* state) noexcept;
+
+/// The response that a transaction runner writes: sealed if keys are configured, and otherwise without its secrets. It
+/// is a tombstone if the operation keeps no responses or the store cannot hold this one. Fails as `Sealer::seal` does.
 Result<Response> sealed_for(const ExecutionState* state, Response response, std::string_view trace_id,
                             std::uint64_t version);
 

@@ -6,6 +6,7 @@
 #include "base/detailed_rejection.hpp"
 #include "base/digest.hpp"
 #include "base/exception_info.hpp"
+#include "identify/request_forms.hpp"
 #include "runtime/attempt/foreign_exception.hpp"
 #include "runtime/attempt/step_run.hpp"
 #include "telemetry/settle_hint.hpp"
@@ -125,10 +126,8 @@ public:
         if (thrown.type.starts_with("nebis::") && thrown.text.starts_with("the upstream "))
             event.message =
                 unknown ? "the upstream failed after the request was sent" : "the upstream did not execute the request";
-        if (ctx_.engine->settings.log.exception_text) {
-            hide_secrets(ctx_, thrown.text);
-            event.detail = thrown.text;
-        }
+        thrown.text = shown_text(ctx_, thrown);
+        event.detail = thrown.text;
         if (needs_operator) event.hint = telemetry::settle_hint;
         if (result.from_inner_call() && unknown)
             event.hint =
@@ -177,8 +176,12 @@ base::Thrown describe_any(const std::exception_ptr& failure) {
     }
 }
 
-void hide_secrets(const CallContext& context, std::string& text) {
+std::string shown_text(const CallContext& context, const base::Thrown& thrown) {
     const Request* const request = context.request;
+    // The gateway has no handler, so its texts are Nebis's own.
+    const bool is_own = thrown.type == "nebis::IdempotentException" || (request && identify::proxied_form(*request));
+    if (!is_own && !context.engine->settings.log.exception_text) return {};
+    std::string text = thrown.text;
     if (request) {
         hide(text, request->body, "[body]");
         for (const Header& header : request->headers)
@@ -186,6 +189,7 @@ void hide_secrets(const CallContext& context, std::string& text) {
     }
     hide(text, context.execution.key, "[key]");
     if (request) hide_body_parts(text, request->body);
+    return text;
 }
 
 void log_answer(const CallContext& context, const AttemptResult& result, const AnswerBuilder& answers,

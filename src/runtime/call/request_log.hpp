@@ -11,8 +11,9 @@ namespace nebis::runtime {
 
 /// Names an exception of another language by its own type.
 base::Thrown describe_any(const std::exception_ptr& failure);
-/// Replaces the call's key, credentials and body in an exception's text.
-void hide_secrets(const CallContext& context, std::string& text);
+/// The exception's text for a log or a note, without the call's key, credentials and body. It is empty unless Nebis has
+/// written it, or `log.exception-text` is on.
+std::string shown_text(const CallContext& context, const base::Thrown& thrown);
 
 /// Logs the handler's exception, an unknown outcome or a store error, if the call had one. Such an answer is given a
 /// request id if it has none.

@@ -25,15 +25,12 @@ void report_unknown(const CallContext& context, const AttemptResult& result, con
         unknown.path = context.request->path;
     }
     if (answer.handler_ran && result.thrown()) {
-        base::Thrown thrown = describe_any(result.thrown());
+        const base::Thrown thrown = describe_any(result.thrown());
         // The gateway reports its upstream's failures with these words.
         const bool upstream = thrown.type == "nebis::OutcomeUnknown" && thrown.text.starts_with("the upstream ");
         unknown.kind = upstream ? "upstream-failure" : "exception";
         unknown.exception_type = base::valid_text(thrown.type, max_text_bytes);
-        if (context.engine->settings.log.exception_text) {
-            hide_secrets(context, thrown.text);
-            unknown.detail = base::valid_text(thrown.text, max_text_bytes);
-        }
+        unknown.detail = base::valid_text(shown_text(context, thrown), max_text_bytes);
     } else if (const auto& record = answers.record(); record && record->lease_expire_time < record->update_time) {
         unknown.kind = "lost-owner";
     }

@@ -8,6 +8,7 @@
 #include "payload/credentials.hpp"
 #include "payload/record_details.hpp"
 #include "payload/response_size.hpp"
+#include "payload/secrets.hpp"
 #include "runtime/attempt/write_marks.hpp"
 #include "runtime/backend/parallel.hpp"
 
@@ -141,6 +142,8 @@ Result<std::optional<Record>> find_as_seen(const RecordTarget& target, std::opti
 /// because an operator's view of it has no details. If it has changed, the write that follows is not applied.
 Result<Response> settled_response(const RecordTarget& target, const Response& given) {
     Response response = payload::without_credentials(given);
+    if (auto safe = target.engine.sealing->on() ? std::nullopt : payload::without_secrets(response))
+        response = *std::move(safe);
     const auto claimed = find_record(*target.store, target.trace_id);
     // With sealing, an unreadable record may only mean that this process lacks a key that the instances have.
     const bool is_damaged = !claimed && claimed.error().kind() == ErrorKind::corrupt && !target.engine.sealing->on();

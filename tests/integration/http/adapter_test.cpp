@@ -204,12 +204,12 @@ TEST_F(HttpAdapter, the_configured_drain_timeout_lets_a_slow_handler_answer) {
 
 TEST_F(HttpAdapter, an_exception_on_an_unprotected_route_is_logged_with_the_request_id) {
     handler = [](const Request& request) -> Reply { throw std::runtime_error("stoi: " + request.body); };
-    serve("");
+    serve("log.exception-text: true");
     const auto reply = send("POST", "/plain", {}, "private words");
     EXPECT_EQ(reply.status, 500);
     EXPECT_THAT(line_of(reply), AllOf(HasSubstr("POST /plain"), HasSubstr("std::runtime_error"), HasSubstr("stoi"),
                                       Not(HasSubstr("private words"))));
-    serve("log.exception-text: false");
+    serve("");
     EXPECT_THAT(line_of(send("POST", "/plain", {})), AllOf(HasSubstr("std::runtime_error"), Not(HasSubstr("stoi"))));
 }
 
@@ -220,7 +220,7 @@ TEST_F(HttpAdapter, a_failing_principal_callback_is_logged_without_the_credentia
         if (token) throw std::invalid_argument("bad token " + token->substr(7));
         return Error(ErrorKind::unavailable, "no directory");
     };
-    serve("", options);
+    serve("log.exception-text: true", options);
     EXPECT_THAT(line_of(send("POST", "/orders", {{"Authorization", "Bearer hunter2hunter2"}})),
                 AllOf(HasSubstr("principal"), HasSubstr("std::invalid_argument"), Not(HasSubstr("hunter2"))));
     EXPECT_THAT(line_of(send("POST", "/orders", {})), HasSubstr("no directory"));

@@ -16,7 +16,7 @@ nebis_test(engine_on_sqlite_test
     SOURCES engine/batch_order_test.cpp engine/sequence_test.cpp maintenance/background_resolver_test.cpp
             call/corrected_requests_test.cpp engine/fork_test.cpp call/nested_calls_test.cpp call/reporting_test.cpp ../payload/stored_responses_test.cpp
             engine/many_keys_test.cpp engine/promises_test.cpp engine/secrets_test.cpp call/thread_exit_test.cpp
-            ../payload/sealing_test.cpp ../payload/spill_files_test.cpp engine/idle_settings_test.cpp duplicates/remote_waiters_test.cpp
+            ../payload/stored_secrets_test.cpp ../payload/sealing_test.cpp ../payload/spill_files_test.cpp engine/idle_settings_test.cpp duplicates/remote_waiters_test.cpp
     LINK Nebis::core Nebis::memory Nebis::local Nebis::sqlite LABELS unit TIMEOUT 60)
 nebis_test_suites(engine_on_sqlite_test LABELS unit TIMEOUT 120
                   SUITES Resealing ResealingUnable Sealed SealedAtomic SealedFinishIn SealedGate Sealer)

@@ -135,7 +135,9 @@ nebis_status nebis_verify_token(nebis_engine* engine, nebis_bytes token, const c
 /// - "marks-writes=true": its calls have NEBIS_MARKS_WRITES. `lock.skip-atomic` covers them.
 nebis_status nebis_register(nebis_engine* engine, const char* name, const char* const* settings,
                             nebis_operation** operation);
-/// The effective value of one of the operation's settings, such as "duplicate-handler".
+/// The effective value of one of the operation's settings, such as "duplicate-handler". Two further keys are
+/// "log.exception-text" and "unstored-members". The latter lists, with commas, the JSON members that keep a response
+/// from being stored. It is empty with sealing.
 nebis_status nebis_operation_setting(nebis_operation* operation, const char* key, char** value);
 /// What `noise` and `default-noise` leave out of a function's arguments: one JSON pointer a line, in which `*` stands
 /// for one level.
@@ -506,7 +508,8 @@ typedef enum nebis_handling {
 
 /// Decides whether `request.message` may run now. It may read the store.
 nebis_status nebis_admit(nebis_consumer* consumer, const nebis_request* request, nebis_delivery** delivery);
-/// Makes the next decision after NEBIS_RUN. `detail` is the text of a failure.
+/// Makes the next decision after NEBIS_RUN. `detail` describes a failure as "TYPE: text". A parked copy gets a
+/// handler's text only with `log.exception-text`.
 nebis_status nebis_report(nebis_delivery* delivery, nebis_handling handling, nebis_bytes problem, nebis_bytes detail);
 /// Valid until the next function on the delivery.
 const nebis_decision* nebis_get_decision(const nebis_delivery* delivery);

@@ -6,6 +6,7 @@
 #include "nebis/refusals.hpp"
 #include "payload/credentials.hpp"
 #include "payload/response_size.hpp"
+#include "payload/secrets.hpp"
 #include "public/inner_failures.hpp"
 #include "public/refusals.hpp"
 #include "runtime/attempt/classify_exception.hpp"
@@ -112,6 +113,7 @@ void AttemptResult::set_committed(AtomicReport& report, CallContext::Clock::time
 /// could not be encoded, the record holds a reference to a spill file, or a tombstone.
 void AttemptResult::check_size(Overflow overflow) {
     leave_out_credentials();
+    const bool has_secret = leave_out_secrets();
     const Response& kept = stored();
     too_large_ = kept.tombstone || !payload::fits_setting(kept, ctx_.settings().max_response_bytes);
     const bool bound = bind(response_) && (!replaced_ || bind(replacement_));
@@ -125,7 +127,7 @@ void AttemptResult::check_size(Overflow overflow) {
     else if (overflow == Overflow::written_by_runner && ctx_.execution.spilled)
         replacement_ = *ctx_.execution.spilled;
     if (!bind(replacement_)) replacement_ = Response{response_.status, {}, {}, true};
-    if (!payload::is_spilled(replacement_)) ctx_.metrics().tombstones.add();
+    if (!payload::is_spilled(replacement_) && !has_secret) ctx_.metrics().tombstones.add();
 }
 
 /// Returns false if memory ran out. A resolver's response belongs to the first request, and not to this one.
@@ -146,6 +148,25 @@ void AttemptResult::leave_out_credentials() noexcept {
     } catch (const std::bad_alloc&) {
         replacement_ = Response{response_.status, {}, {}, true};
     }
+}
+
+bool AttemptResult::leave_out_secrets() noexcept {
+    if (is_sealed(&ctx_.execution) || ctx_.settings().max_response_bytes == 0) return false;
+    try {
+        auto safe = payload::without_secrets(stored());
+        if (!safe) return false;
+        replacement_ = *std::move(safe);
+    } catch (const std::bad_alloc&) {
+        replacement_ = Response{response_.status, {}, {}, true};
+    }
+    replaced_ = true;
+    if (replacement_.tombstone && !ctx_.operation->warned_of_secret.exchange(true))
+        ctx_.engine->telemetry->log->write(
+            {.level = telemetry::Level::warn,
+             .message = "a response has a password or a login token, so its repeats get done-not-stored",
+             .operation = *ctx_.operation->name,
+             .hint = "set seal.keys to store it encrypted, or leave that member out of the response"});
+    return true;
 }
 
 Response AttemptResult::spill() {

@@ -73,6 +73,8 @@ private:
     RecordStatus set_classified(std::exception_ptr failure, Classification classified) noexcept;
     void hold_hooked_key() noexcept;
     void leave_out_credentials() noexcept;
+    /// Returns whether the response has a secret that may not be stored.
+    bool leave_out_secrets() noexcept;
     bool bind(Response& response) const noexcept;
     Response spill();
 

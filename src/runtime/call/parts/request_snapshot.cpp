@@ -7,7 +7,9 @@
 #include "identify/trace_id.hpp"
 #include "payload/record_details.hpp"
 #include "payload/redaction.hpp"
+#include "payload/secrets.hpp"
 #include "runtime/attempt/step_run.hpp"
+#include "runtime/attempt/stored_response.hpp"
 
 #include <algorithm>
 
@@ -31,6 +33,12 @@ std::string redacted_body(const OperationState& operation, std::string body, std
         NEBIS_COVER("the redactor threw");
         return {};
     }
+}
+
+std::string stored_body(const OperationState& operation, const Request& request, const ExecutionState& execution) {
+    std::string body = redacted_body(operation, request.body, request.content_type);
+    if (!is_sealed(&execution)) payload::mask_secrets(body);
+    return body;
 }
 
 std::string evaluate_fields(const OperationState& operation, const Request& request, identify::Body& body) {
@@ -116,7 +124,8 @@ void add_forwarded(std::string& line, const OperationState& operation, const Req
     }
 }
 
-/// What the callback for abandoned requests gets. It has no credential, and nothing that is to be redacted.
+/// What the callback for abandoned requests gets. It has no credential, nothing that is to be redacted, and no secret
+/// unless it is sealed.
 std::string saved_request(const OperationState& operation, const Request& request, const ExecutionState& execution) {
     const config::OperationSettings& settings = operation.settings;
     const StepRun::Inherited& inherited = execution.steps->inherited();
@@ -129,6 +138,14 @@ std::string saved_request(const OperationState& operation, const Request& reques
         if (!saved.complete) saved.request.body = std::move(body);
     }
     if (saved.complete && request.saved) saved.arguments = request.saved->saved.arguments;
+    if (!is_sealed(&execution)) {
+        const bool in_body = payload::mask_secrets(saved.request.body);
+        const bool in_query = payload::mask_secrets(saved.request.query);
+        if (in_body || in_query || payload::mask_secrets(saved.arguments)) {
+            saved.complete = false;
+            saved.arguments.clear();
+        }
+    }
     if (request.saved && request.saved->replaces_body) saved.request.body = "{}";
     if (caller_is_credential(settings, request)) {
         saved.complete = false;
@@ -183,7 +200,7 @@ std::string_view RequestSnapshot::with_steps(const OperationState& operation, co
         } else {
             if (stores_details(operation)) add_details(line, operation.settings, *request, execution);
             if (operation.abandoned.is_open()) saved = saved_request(operation, *request, execution);
-            if (operation.settings.store_request) body = redacted_body(operation, request->body, request->content_type);
+            if (operation.settings.store_request) body = stored_body(operation, *request, execution);
         }
         bytes_ = line + saved + body;
         line_size_ = line.size();
@@ -221,7 +238,7 @@ std::string_view RequestSnapshot::for_claim(const OperationState& operation, con
         payload::append_detail(bytes_, "writes", "marked");
     }
     std::string body;
-    if (operation.settings.store_request) body = redacted_body(operation, request->body, request->content_type);
+    if (operation.settings.store_request) body = stored_body(operation, *request, execution);
     if (bytes_.empty() && body.starts_with(payload::details_mark)) bytes_ = payload::start_details();
     has_details_ = !bytes_.empty();
     if (has_details_) {

@@ -104,6 +104,17 @@ TEST_F(Abandoned, a_redacted_request_is_never_run) {
     EXPECT_EQ(run(program_), "done");
 }
 
+TEST_F(Abandoned, a_password_is_not_stored_and_its_request_is_never_run) {
+    request_.body = R"({"password":"hunter2"})";
+    abandon([](const AbandonedRequest& request) {
+        EXPECT_FALSE(request.can_resume);
+        return AbandonedAction::resume;
+    });
+    EXPECT_THAT(stored_request(), testing::Not(HasSubstr("hunter2")));
+    EXPECT_EQ(ask(), RecordStatus::unknown);
+    EXPECT_EQ(run(program_), "done");
+}
+
 TEST_F(Abandoned, a_question_about_an_earlier_attempt_is_dropped) {
     abandon(refunding_);
     const Record seen = record();

@@ -16,7 +16,7 @@ using ::testing::Not;
 using Reporting = LoggedEngine;
 
 TEST_F(Reporting, a_handler_exception_is_logged_with_what_leads_to_its_record) {
-    const Engine engine = engine_with();
+    const Engine engine = engine_with("log: {exception-text: true}");
     const Operation pay = engine.operation(policy_of("pay")).value();
     Request request = request_with("order-4711");
     request.request_id = std::string(128, 'r');
@@ -63,14 +63,14 @@ TEST_F(Reporting, every_mode_and_call_shape_logs_one_line_with_the_callers_reque
 }
 
 TEST_F(Reporting, values_that_an_exception_quotes_from_the_body_are_hidden) {
-    const Engine engine = engine_with();
+    const Engine engine = engine_with("log: {exception-text: true}");
     engine.run(engine.operation(policy_of("pay")).value(), request_with("k-1", R"({"card":"5500005555555559"})"),
                throwing(std::runtime_error("Duplicate entry '55000055555555...' for index card")));
     EXPECT_THAT(line_with("threw"), HasSubstr("Duplicate entry '[body]...' for index card"));
 }
 
-TEST_F(Reporting, the_exception_text_can_be_left_out) {
-    const Engine engine = engine_with("log: {exception-text: false}");
+TEST_F(Reporting, an_exception_is_logged_without_its_text) {
+    const Engine engine = engine_with();
     engine.run(engine.operation(policy_of("pay")).value(), request_with("key"), throwing(OutcomeUnknown("private")));
     EXPECT_THAT(line_with("threw"), AllOf(HasSubstr("nebis::OutcomeUnknown"), Not(HasSubstr("private"))));
 }

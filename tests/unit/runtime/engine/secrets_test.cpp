@@ -27,7 +27,7 @@ TEST_F(Secrets, C56_no_log_line_of_an_engine_holds_a_raw_key_or_a_payload) {
         parts.store = store_;
         parts.configuration =
             "nebis: {idempotent: {local-cache-millis: 0, store-request: true, processing-timeout-millis: 0,"
-            " lock-expire-millis: 1000, budget-millis: 900}}";
+            " lock-expire-millis: 1000, budget-millis: 900, log: {exception-text: true}}}";
         parts.options.use_environment = false;
         parts.log = log.sink();
         const Engine engine = Engine::make(std::move(parts)).value();

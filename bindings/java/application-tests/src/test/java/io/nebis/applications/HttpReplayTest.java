@@ -80,7 +80,7 @@ class HttpReplayTest {
     public static class User {
         public String name = "user";
         @JSONField(serialize = false)
-        public String passwordHash = "secret";
+        public String remark = "secret";
     }
 
     /** Wraps each body with a value that differs every time. */

@@ -17,6 +17,7 @@ import io.nebis.spring.key.SavedArguments;
 import io.nebis.spring.method.ExceptionCodec;
 import io.nebis.spring.method.ReturnTypes;
 import io.nebis.spring.method.ValueCodec;
+import io.nebis.spring.support.LoggedFailure;
 import io.nebis.spring.web.UnfinishedRequest;
 import java.io.IOException;
 import java.time.Duration;
@@ -174,6 +175,6 @@ final class AbandonedRequests extends NativeAbandonedCallback {
 
     private void warn(String what, Throwable cause) {
         LOG.warn("Operation '" + method.name() + "': the callback '" + beanName + "' " + what
-                + ". It is asked again later.", cause);
+                + ". It is asked again later.", LoggedFailure.of(cause, method.operation()));
     }
 }

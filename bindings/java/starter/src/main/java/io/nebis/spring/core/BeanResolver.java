@@ -9,6 +9,7 @@ import io.nebis.spring.Idempotent;
 import io.nebis.spring.IdempotentOutcomeResolver;
 import io.nebis.spring.IdempotentOutcomeResolver.Finding;
 import io.nebis.spring.support.Jobs;
+import io.nebis.spring.support.LoggedFailure;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -133,6 +134,7 @@ final class BeanResolver extends NativeResolver {
 
     private void warn(String what, Throwable cause) {
         LOG.warn("Operation '" + operation + "': the resolver '" + beanName + "' " + what + ", so the outcome stays "
-                + "unknown. A retry or an operator asks it again.", cause);
+                + "unknown. A retry or an operator asks it again.",
+                method == null ? null : LoggedFailure.of(cause, method.operation()));
     }
 }

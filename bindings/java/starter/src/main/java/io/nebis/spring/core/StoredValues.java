@@ -4,6 +4,7 @@ package io.nebis.spring.core;
 import io.nebis.jni.NativeOperation;
 import io.nebis.jni.Response;
 import io.nebis.jni.Result;
+import io.nebis.spring.checks.SecretMembers;
 import io.nebis.spring.checks.StartupChecks;
 import io.nebis.spring.json.FieldJson;
 import io.nebis.spring.json.FilledFields;
@@ -64,6 +65,9 @@ final class StoredValues {
         maxCapturedBytes = owner.needsAcceptance() ? Integer.MAX_VALUE : maxResponseBytes;
         if (storesValues && !(storesResponses && "execute".equals(owner.mode()))) {
             StartupChecks.checkStorable(method, targetClass);
+        }
+        if (storesValues && owner.isStep()) {
+            SecretMembers.checkStep(method, targetClass, operation);
         }
         codec = new ValueCodec(method, targetClass, json, maxResponseBytes);
         fields = json.fields();

@@ -11,6 +11,7 @@ import io.nebis.spring.rules.Decision.Reason;
 import io.nebis.spring.rules.Facts;
 import io.nebis.spring.rules.Facts.Contract;
 import io.nebis.spring.rules.Facts.Exit;
+import io.nebis.spring.support.LoggedFailure;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.commons.logging.Log;
@@ -64,7 +65,7 @@ final class WriteWarnings {
     /** The caller does not get this exception, which may be null. */
     void hidesFailure(Throwable failure) {
         LOG.warn("Operation '" + method.name() + "' has failed after the commit of " + method.annotation().commitsIn()
-                + ". Its client gets done-not-stored.", failure);
+                + ". Its client gets done-not-stored.", LoggedFailure.of(failure, method.operation()));
     }
 
     private void succeeded(Facts facts, WriteWatch watch) {

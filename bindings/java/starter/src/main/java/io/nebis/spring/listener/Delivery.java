@@ -11,6 +11,7 @@ import io.nebis.jni.NativeRules;
 import io.nebis.jni.Request;
 import io.nebis.spring.IdempotentException;
 import io.nebis.spring.RejectedException;
+import io.nebis.spring.support.LoggedFailure;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -155,11 +156,11 @@ public abstract class Delivery {
                 decisions.report(Handling.UNREADABLE, null, failure.getMessage());
                 return carryOut(decisions, call, failure);
             }
-            return run(decisions, call);
+            return run(method, decisions, call);
         }
     }
 
-    private Object run(NativeDelivery decisions, Call call) throws Throwable {
+    private Object run(ListenerMethod method, NativeDelivery decisions, Call call) throws Throwable {
         Object value;
         try {
             value = call.proceed();
@@ -171,6 +172,10 @@ public abstract class Delivery {
             decisions.report(handlingOf(failure, problem, call), problem, failure.toString());
             if (call.ran() && !resent && (failure instanceof Nack || isSettledBy(failure))) {
                 throw failure;
+            }
+            if (call.ran() && decisions.decision().action() != Action.PASS_ON) {
+                LOG.warn("The listener of " + subscription + " failed, and Nebis keeps the message",
+                        LoggedFailure.of(failure, method.operation()));
             }
             return carryOut(decisions, call, failure);
         }
@@ -194,12 +199,9 @@ public abstract class Delivery {
         if (decision.action() == Action.PASS_ON) {
             throw failure;
         }
-        if (call.ran()) {
-            LOG.warn("The listener of " + subscription + " failed, and Nebis keeps the message", failure);
-            // What the method has sent must be rolled back, so only the next delivery may be parked.
-            if (subscription.isTransactional()) {
-                throw keep(Action.REQUEUE, decision.delayMillis());
-            }
+        // What the method has sent must be rolled back, so only the next delivery may be parked.
+        if (call.ran() && subscription.isTransactional()) {
+            throw keep(Action.REQUEUE, decision.delayMillis());
         }
         if (decision.action() != Action.PARK) {
             throw keep(decision.action(), decision.delayMillis());

@@ -99,6 +99,23 @@ class StepChecksTest {
                 .hasMessageContaining("Facade.pay() calls this step on 'this'");
     }
 
+    record Session(String user, String accessToken) { }
+
+    static class Login {
+        @IdempotentStep("charge")
+        public List<Session> charge() {
+            return List.of();
+        }
+    }
+
+    @Test
+    void aStepThatReturnsALoginTokenStartsOnlyWithSealing() {
+        assertThatThrownBy(() -> Contexts.inMemory(Login.class, Shop.class).run())
+                .hasMessageContainingAll("Session.accessToken", "seal.keys");
+        Contexts.inMemory(Login.class, Shop.class)
+                .properties("nebis.idempotent.seal.keys.k1.secret=" + "0123456789abcdef".repeat(3)).run().close();
+    }
+
     static class WrongUndo {
         @IdempotentStep(value = "charge", undoes = "reserv")
         public void charge() { }
