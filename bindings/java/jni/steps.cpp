@@ -47,6 +47,10 @@ JNIEXPORT jboolean Java_io_nebis_jni_Native_hasStepEffects(JNIEnv*, jclass, jlon
     return nebis_has_step_effects(from_handle<nebis_call>(call)) != 0 ? JNI_TRUE : JNI_FALSE;
 }
 
+JNIEXPORT void Java_io_nebis_jni_Native_repeatTransaction(JNIEnv* env, jclass, jlong call) {
+    guarded(env, [&] { check(env, nebis_repeat_transaction(from_handle<nebis_call>(call))); });
+}
+
 JNIEXPORT void Java_io_nebis_jni_Native_beginUndo(JNIEnv* env, jclass, jlong call) {
     guarded(env, [&] { check(env, nebis_begin_undo(from_handle<nebis_call>(call))); });
 }

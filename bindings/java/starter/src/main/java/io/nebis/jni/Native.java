@@ -104,6 +104,8 @@ final class Native {
 
     static native void leaveTransaction(long call);
 
+    static native void repeatTransaction(long call);
+
     static native byte[] answer(long call);
 
     static native byte[] attempt(long call);

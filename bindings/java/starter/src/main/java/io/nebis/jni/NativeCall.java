@@ -126,6 +126,11 @@ public final class NativeCall implements AutoCloseable {
         runBlocking(() -> Native.leaveTransaction(handle()));
     }
 
+    /** Says that a request with steps runs again after a rollback. Its finished steps are then replayed. */
+    public void repeatTransaction() {
+        runLocked(() -> Native.repeatTransaction(handle()));
+    }
+
     /** Commits the mark of a request that {@link Request#marksWrites}. If that fails, the write must not follow. */
     public void markWrite() {
         runBlocking(() -> Native.markWrite(handle()));

@@ -71,8 +71,9 @@ public @interface Idempotent {
     boolean marksEffectStart() default false;
 
     /**
-     * The names of the {@link IdempotentStep} methods that have all of this method's effects. A retry runs the method
-     * again, gets the stored values of the finished steps, and continues. It takes the place of {@link #effects}.
+     * The names of the {@link IdempotentStep} methods that have this method's effects. A retry runs the method again,
+     * gets the stored values of the finished steps, and continues. A {@code @Transactional} method that also writes
+     * rows has the {@link #effects} "database", and its rows commit with its result. Any other has no effects.
      */
     String[] steps() default {};
 

@@ -13,8 +13,9 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 
 /** A pool whose next commit a test can replace. It counts the connections that it lends. */
-final class FaultyDataSource extends DelegatingDataSource implements AutoCloseable {
-    interface Commit {
+public final class FaultyDataSource extends DelegatingDataSource implements AutoCloseable {
+    /** Runs in place of a commit. */
+    public interface Commit {
         void run(Connection connection) throws SQLException;
     }
 
@@ -22,22 +23,22 @@ final class FaultyDataSource extends DelegatingDataSource implements AutoCloseab
     private final AtomicReference<Commit> nextCommit = new AtomicReference<>();
     private final AtomicInteger lent = new AtomicInteger();
 
-    FaultyDataSource(HikariDataSource pool) {
+    public FaultyDataSource(HikariDataSource pool) {
         super(pool);
         this.pool = pool;
     }
 
     /** The bean itself is the starter's wrapper, which watches for writes. */
-    static FaultyDataSource of(ApplicationContext context) throws SQLException {
+    public static FaultyDataSource of(ApplicationContext context) throws SQLException {
         return context.getBean("dataSource", DataSource.class).unwrap(FaultyDataSource.class);
     }
 
-    void onNextCommit(Commit commit) {
+    public void onNextCommit(Commit commit) {
         nextCommit.set(commit);
     }
 
     /** Breaks the connection during the next commit, before or after the server has received it. */
-    void loseNextCommit(boolean afterServerCommitted) {
+    public void loseNextCommit(boolean afterServerCommitted) {
         onNextCommit(connection -> {
             if (afterServerCommitted) {
                 connection.commit();

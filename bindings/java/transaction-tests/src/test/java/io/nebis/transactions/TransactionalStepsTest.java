@@ -11,7 +11,6 @@ import io.nebis.spring.StepFault;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -53,12 +52,6 @@ class TransactionalStepsTest {
         }
     }
 
-    static class InOneTransaction {
-        @Transactional
-        @Idempotent(bizType = "checkout", keyExpression = "#p0", scope = "public", steps = "reserve")
-        public void checkout(String order) { }
-    }
-
     private SpringApplicationBuilder application(Application.Server server, Class<?>... beans) {
         return Application.on(server, false, folder).sources(beans);
     }
@@ -82,11 +75,5 @@ class TransactionalStepsTest {
                 }
             }
         }
-    }
-
-    @Test
-    void aRequestWithStepsHasNoTransaction() {
-        assertThatThrownBy(() -> application(Application.Server.POSTGRES, InOneTransaction.class).run())
-                .hasMessageContaining("move @Transactional to the steps");
     }
 }

@@ -109,7 +109,7 @@ final class AbandonedRequests extends NativeAbandonedCallback {
         }
         // The callback may have changed its copy of the arguments.
         Object[] arguments = saved.read(stored.savedArguments(), loginOf(stored).caller().principal()).arguments();
-        Throwable failure = new ResumedAttempt(method, call, methods.proxyOf(method).orElseThrow(), arguments).run();
+        Throwable failure = ResumedAttempt.run(method, call, methods.proxyOf(method).orElseThrow(), arguments);
         if (UnfinishedRequest.isOpen(call.answer())) {
             warn("has resumed a request, which did not finish", failure);
         }

@@ -200,6 +200,17 @@ final class Answers {
                 : Problems.doneNotStored(null).getHttpResponse();
     }
 
+    /** Tells a client that its result is not recorded, and returns the headers that say so. */
+    List<Header> reportIfNotRecorded(NativeCall call, Invocation invocation) {
+        String status = !invocation.answersClient() || call.answer().recorded() ? null
+                : call.httpResponse().header("Idempotency-Status");
+        if (status == null) {
+            return List.of();
+        }
+        invocation.request().setHeader("Idempotency-Status", status);
+        return List.of(new Header("Idempotency-Status", status));
+    }
+
     /** Returns what to send instead of a controller's own response, unless that was recorded. */
     Optional<Response> inPlaceOf(Response sent, NativeCall call, boolean accepted) {
         if (!accepted) {

@@ -180,6 +180,20 @@ final class AttemptResults {
         return markedNotExecuted || choose(failure).declaration() == Declaration.RETRY;
     }
 
+    /** A commit ends the request. So an exception that a retry could get past rolls back, even a checked one. */
+    boolean mayCommitAfter(Throwable failure, boolean isWanted) {
+        if (failure == null || isRetryable(failure)) {
+            return failure == null && !markedNotExecuted;
+        }
+        Declaration declared = choose(failure).declaration();
+        if (declared == Declaration.REFUSAL || declared == Declaration.DONE
+                || Causes.of(failure).anyMatch(steps::isRefusal)) {
+            return true;
+        }
+        boolean mayPass = invocation.isResumed() || declared == Declaration.UNKNOWN || steps.failedStep(failure) != 0;
+        return !mayPass && (isWanted || !call.hasStepEffects());
+    }
+
     /** Encodes a value. */
     Result success(Object value) {
         Result advised = method.stored().success(value);
@@ -255,9 +269,10 @@ final class AttemptResults {
     }
 
     AttemptEnd ofCommittedFailure(Throwable failure) {
+        Result encoded = Result.done(stamp(method.exceptions().encode(failure)))
+                .with(steps == null ? List.of() : List.of(Result.RETURNED_FAILURE));
         return end(Exit.COMMITTED_EXCEPTION, new Choice(choose(failure).declaration(), false),
-                method.advice(invocation).stampFailure(Result.done(stamp(method.exceptions().encode(failure))),
-                        invocation.awaitsAdvice()))
+                method.advice(invocation).stampFailure(encoded, invocation.awaitsAdvice()))
                 .with(Circumstance.NO_REPLY, method.entryPoint().isNoReply(failure));
     }
 
@@ -279,7 +294,7 @@ final class AttemptResults {
     boolean dependsOnWrites(AttemptEnd end) {
         Facts facts = end.facts();
         boolean isValueOfStep = facts.contract() == Contract.DATABASE_STEP && facts.keepsValue();
-        boolean mayBeResumed = steps != null && facts.exit().isFailure();
+        boolean mayBeResumed = steps != null && (facts.exit().isFailure() || !facts.keepsValue());
         return !AttemptRules.isEvident(facts)
                 && (AttemptRules.dependsOnWrites(facts) || isValueOfStep || mayBeResumed);
     }
@@ -324,7 +339,7 @@ final class AttemptResults {
         Facts facts = end.facts();
         Decision decision = writes.decide(facts);
         boolean retryMayRun = AttemptRules.letsRetryRun(facts, decision);
-        String effect = outside.conclude(retryMayRun, writes.repeatable());
+        String effect = outside.conclude(retryMayRun, writes.repeatable(outside.hasMarkedJournal()));
         if (retryMayRun && effect != null) {
             method.warnings().wouldRepeat(effect);
             decision = writes.decide(facts.with(Circumstance.SEEN_EFFECT, true));
@@ -332,8 +347,8 @@ final class AttemptResults {
             decision = writes.decide(facts.afterEffect());
         }
         if (steps != null) {
-            call.reportStep(0, effect != null && method.mayHold() ? StepReport.HAD_OWN_EFFECT
-                    : StepReport.HAD_NO_OWN_EFFECT);
+            boolean stops = effect != null && method.mayHold() || steps.transaction().hasWriteOfStep();
+            call.reportStep(0, stops ? StepReport.HAD_OWN_EFFECT : StepReport.HAD_NO_OWN_EFFECT);
         }
         outside.ended(steps == null ? decision.action() == Action.FREE
                 : retryMayRun && effect == null && facts.contract() == Contract.STEPS_WITHOUT_EFFECT);
@@ -348,7 +363,8 @@ final class AttemptResults {
             return false;
         }
         writes.resolve(dependsOnWrites(end));
-        return writes.repeatable() == null && AttemptRules.letsRetryRun(end.facts(), writes.preview(end.facts()));
+        return writes.repeatable(outside.hasMarkedJournal()) == null
+                && AttemptRules.letsRetryRun(end.facts(), writes.preview(end.facts()));
     }
 
     /** Returns whether the action will run after the tasks. A step, and a value after steps, need the answer now. */
@@ -368,7 +384,8 @@ final class AttemptResults {
         Facts facts = new Facts(contract(), exit, own.declaration(), TransactionEnd.COMMITTED,
                 earlierEffect && lastRunHadNoEffect());
         return new AttemptEnd(facts.with(Circumstance.LISTED, own.isListed())
-                .with(Circumstance.MAY_HOLD, method.mayHold()), encoded);
+                .with(Circumstance.MAY_HOLD, method.mayHold())
+                .with(Circumstance.RESUMED, invocation.isResumed()), encoded);
     }
 
     private Contract contract() {
@@ -426,7 +443,8 @@ final class AttemptResults {
     private boolean decidesWhenHidden(Throwable failure) {
         boolean followsCompletion = writes.progress() == Progress.COMPLETE && FailureClassifier.isTemporary(failure)
                 || isBugAfterCompletion(failure);
-        return method.effects() == DeclaredEffects.EXTERNAL || isDeclared(failure) || followsCompletion;
+        return method.effects() == DeclaredEffects.EXTERNAL || steps != null || isDeclared(failure)
+                || followsCompletion;
     }
 
     private boolean isBugAfterCompletion(Throwable failure) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
+import io.nebis.spring.effects.DeclaredEffects;
 import io.nebis.spring.effects.Progress;
 import io.nebis.spring.effects.WriteWatch;
 import io.nebis.spring.effects.Writes;
@@ -44,10 +45,13 @@ final class AttemptWrites {
         }
     }
 
-    /** Describes the writes that a retry would repeat, or returns null. A request's steps have their own watches. */
-    String repeatable() {
+    /**
+     * Describes the writes that a retry would repeat, or returns null. A request's steps have their own watches. Only
+     * the rows that commit with its record can be in doubt although its journal is not marked.
+     */
+    String repeatable(boolean hasMarkedJournal) {
         Writes writes = watch == null ? Writes.NONE : watch.writes();
-        if (!method.steps().isEmpty()) {
+        if (!method.steps().isEmpty() && (hasMarkedJournal || method.effects() != DeclaredEffects.DATABASE)) {
             return writes == Writes.NONE ? null : "a write outside its steps";
         }
         return writes == Writes.COMMITTED ? "a committed write" : null;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
-import io.nebis.jni.NativeCall;
 import io.nebis.jni.Result;
 import io.nebis.spring.effects.Effects;
 import io.nebis.spring.effects.Writes;
@@ -9,18 +8,16 @@ import io.nebis.spring.method.IdempotentMethod;
 import io.nebis.spring.rpc.LateReply;
 import io.nebis.spring.rules.Facts.Circumstance;
 import io.nebis.spring.rules.Facts.TransactionEnd;
+import io.nebis.spring.steps.StepRequest;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.aopalliance.intercept.MethodInvocation;
 
 /** One attempt, as a {@link TransactionPlan} sees it. */
-public interface Execution {
+public interface Execution extends StepRequest {
     /** Returns the method. */
     IdempotentMethod method();
-
-    /** Returns the call, which has claimed its key. */
-    NativeCall call();
 
     /** Runs the remaining interceptors and the method. */
     Object proceed() throws Throwable;
@@ -93,6 +90,12 @@ public interface Execution {
 
     /** Returns whether the classifier or the lists say that the key may run again after an exception. */
     boolean isRetryable(Throwable failure);
+
+    /**
+     * Returns whether the transaction of a method with steps may commit after an exception or, with null, after a
+     * value. {@code isWanted} says that {@code noRollbackFor} names the exception.
+     */
+    boolean mayCommitAfter(Throwable failure, boolean isWanted);
 
     /** Makes the plan responsible for ending and closing the call, such as when a surrounding transaction ends. */
     void detach();

@@ -33,6 +33,7 @@ final class Invocation implements IdempotentInvocation {
     private RuntimeException buildFailure;
     private volatile ReplayRules.Arrival arrival;
     private StepCall stepCall;
+    private boolean isResumed;
     private MessageWait messageWait;
     private volatile UnfinishedRequest unfinished;
     private volatile IdempotentException refusal;
@@ -53,6 +54,17 @@ final class Invocation implements IdempotentInvocation {
         invocation.stepCall = new StepCall(step, step.step().orElseThrow(), caller,
                 step.requests().stepArguments().watch(invocation.arguments()));
         return invocation;
+    }
+
+    static Invocation ofAbandoned(ProtectedMethod request, MethodInvocation target) {
+        Invocation invocation = new Invocation(request, target, InboundRequest.NONE, null, false);
+        invocation.isResumed = true;
+        return invocation;
+    }
+
+    /** Returns whether it resumes an abandoned request, for which no client waits. */
+    boolean isResumed() {
+        return isResumed;
     }
 
     ProtectedMethod owner() {

@@ -162,6 +162,10 @@ final class OperationPolicy {
         return parent != null && !isLookup() && !"optional".equals(annotated.get("step-kind"));
     }
 
+    boolean isStepInTransaction() {
+        return parent != null && parent.effects == DeclaredEffects.DATABASE;
+    }
+
     /** Returns a setting of a step's request. */
     String ofRequest(String key) {
         return parent.requested(key);
@@ -307,14 +311,15 @@ final class OperationPolicy {
         }
     }
 
-    /** The engine decides what a failure means, by what the steps have done. */
+    /** The engine decides what a failure means, by what the steps have done. The method itself may have only rows. */
     private DeclaredEffects effectsOfSteps() {
-        if (hasWindow || isOwn(EFFECTS)) {
+        boolean hasRows = isOwn(EFFECTS) && DeclaredEffects.parse(requested(EFFECTS)) == DeclaredEffects.DATABASE;
+        if (hasWindow || isOwn(EFFECTS) && !hasRows) {
             throw new IllegalArgumentException("it has steps, and so cannot have " + (hasWindow
-                    ? "a window; give it a key" : "effects; set them on each step"));
+                    ? "a window; give it a key" : "external effects; set them on each step"));
         }
         annotated.putIfAbsent("mode", "execute");
-        return DeclaredEffects.EXTERNAL;
+        return hasRows ? DeclaredEffects.DATABASE : DeclaredEffects.EXTERNAL;
     }
 
     /** Several requests may share a step, and each may list only some of the steps that it undoes. */

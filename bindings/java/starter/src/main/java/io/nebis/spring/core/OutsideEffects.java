@@ -71,7 +71,7 @@ final class OutsideEffects implements AttemptsBeforeEffect.Attempt {
         seen.reopen();
         if (isBeforeEffect()) {
             AttemptsBeforeEffect.add(this);
-        } else if (method.effects() != DeclaredEffects.DATABASE) {
+        } else if (isEffectOfCallers()) {
             List<OutsideEffects> attempts = affected(false);
             start(ofMethod(), hasSteps() ? attempts.subList(1, attempts.size()) : attempts);
         }
@@ -82,7 +82,7 @@ final class OutsideEffects implements AttemptsBeforeEffect.Attempt {
         if (method.annotation().marksEffectStart()) {
             AttemptsBeforeEffect.remove(this);
         }
-        if (hadNoEffect && method.effects() != DeclaredEffects.DATABASE) {
+        if (hadNoEffect && isEffectOfCallers()) {
             told.stream().filter(attempt -> attempt != this && told.remove(attempt))
                     .forEach(attempt -> attempt.seen.withdrawAll(this));
         }
@@ -127,6 +127,10 @@ final class OutsideEffects implements AttemptsBeforeEffect.Attempt {
 
     boolean hasCommitted() {
         return hasCommitted;
+    }
+
+    boolean hasMarkedJournal() {
+        return hasMarkedJournal;
     }
 
     /** Returns whether the request is complete, or the attempt has ended. */
@@ -260,6 +264,10 @@ final class OutsideEffects implements AttemptsBeforeEffect.Attempt {
             throw new IllegalStateException("operation '" + method.name() + "' has failed and freed its key, so its "
                     + "effect must not start. Call markEffectStart() before you pass the work to another thread.");
         }
+    }
+
+    private boolean isEffectOfCallers() {
+        return method.effects() != DeclaredEffects.DATABASE || hasSteps();
     }
 
     private boolean hasSteps() {

@@ -277,6 +277,11 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
     }
 
     @Override
+    public boolean isStepInTransaction() {
+        return policy.isStepInTransaction();
+    }
+
+    @Override
     public boolean needsAcceptance() {
         return !steps().isEmpty();
     }

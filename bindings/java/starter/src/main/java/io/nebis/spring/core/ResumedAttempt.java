@@ -4,12 +4,11 @@ package io.nebis.spring.core;
 import io.nebis.jni.NativeCall;
 import io.nebis.spring.IdempotentContext;
 import io.nebis.spring.caller.RecordedCaller;
+import io.nebis.spring.effects.DeclaredEffects;
 import io.nebis.spring.effects.Effects;
 import io.nebis.spring.method.ReturnTypes;
-import io.nebis.spring.rules.Facts.Circumstance;
 import io.nebis.spring.support.EffectScope;
 import io.nebis.spring.support.SuspendFunctions;
-import io.nebis.spring.web.InboundRequest;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -36,24 +35,42 @@ final class ResumedAttempt extends BackgroundAttempt implements AttemptContext {
     private final Effects effects;
     private volatile boolean started;
 
-    ResumedAttempt(ProtectedMethod method, NativeCall call, Advised proxy, Object[] arguments) {
+    private ResumedAttempt(ProtectedMethod method, NativeCall call, Advised proxy, Object[] arguments) {
         super(method, call);
         returnsMono = ReturnTypes.returnsMono(method.method());
+        target = invocationOf(method, proxy, arguments, this::enter);
+        effects = method.contract().watchesWrites() && !returnsMono ? new Effects(method.contract().resolver()) : null;
+        results = new AttemptResults(method, call, Invocation.ofAbandoned(method, target), effects);
+    }
+
+    /** Waits for the method's result, and ends the call. Returns the method's exception, or null. */
+    static Throwable run(ProtectedMethod method, NativeCall call, Advised proxy, Object[] arguments) {
+        if (method.effects() != DeclaredEffects.DATABASE) {
+            return new ResumedAttempt(method, call, proxy, arguments).run();
+        }
+        // Its rows commit with its record, which only its plan can do.
+        MethodInvocation target = invocationOf(method, proxy, arguments, MethodInvocation::proceed);
+        try {
+            new RunningAttempt(method, call, Invocation.ofAbandoned(method, target), null).run();
+            return null;
+        } catch (Throwable failure) {
+            return failure;
+        }
+    }
+
+    private static MethodInvocation invocationOf(ProtectedMethod method, Advised proxy, Object[] arguments,
+            MethodInterceptor last) {
         ProxyFactory inner = new ProxyFactory();
         inner.addAdvisor(ExposeInvocationInterceptor.ADVISOR);
         Arrays.stream(proxy.getAdvisors()).dropWhile(advisor -> !(advisor instanceof OuterAdvisor)).skip(1)
                 .filter(advisor -> !(advisor.getAdvice() instanceof AuthorizedMonoAdvice)).forEach(inner::addAdvisor);
-        inner.addAdvice((MethodInterceptor) this::enter);
+        inner.addAdvice(last);
         List<Object> advice = inner.getInterceptorsAndDynamicInterceptionAdvice(method.method(), method.targetClass());
-        target = new ReflectiveMethodInvocation(proxy, AopProxyUtils.getSingletonTarget(proxy), method.method(),
+        return new ReflectiveMethodInvocation(proxy, AopProxyUtils.getSingletonTarget(proxy), method.method(),
                 SuspendFunctions.withContinuation(method.method(), arguments), method.targetClass(), advice) { };
-        effects = method.contract().watchesWrites() && !returnsMono ? new Effects(method.contract().resolver()) : null;
-        results = new AttemptResults(method, call,
-                new Invocation(method, target, InboundRequest.NONE, null, false), effects);
     }
 
-    /** Waits for the method's result, and finishes the call. Returns the method's exception, or null. */
-    Throwable run() {
+    private Throwable run() {
         Object value;
         try {
             value = awaitValue(target.proceed());
@@ -108,7 +125,7 @@ final class ResumedAttempt extends BackgroundAttempt implements AttemptContext {
     }
 
     private void finish(AttemptEnd end) {
-        call().finish(results.decide(end.with(Circumstance.RESUMED, true)).result());
+        call().finish(results.decide(end).result());
     }
 
     /** Is loaded only if the application has Reactor. */

@@ -122,7 +122,7 @@ final class RunningAttempt implements Execution, AttemptContext {
         }
         try (call) {
             if (isOwnResult(failure)) {
-                return withEarlyResponse(value, reportIfNotRecorded());
+                return withEarlyResponse(value, method.answers().reportIfNotRecorded(call, invocation));
             }
             return method.asReturned(method.answers().deliver(call, invocation, failure));
         }
@@ -350,6 +350,11 @@ final class RunningAttempt implements Execution, AttemptContext {
     }
 
     @Override
+    public boolean mayCommitAfter(Throwable failure, boolean isWanted) {
+        return results.mayCommitAfter(failure, isWanted);
+    }
+
+    @Override
     public synchronized boolean giveUpUnlessStarted() {
         givenUp = !started;
         return givenUp;
@@ -482,15 +487,5 @@ final class RunningAttempt implements Execution, AttemptContext {
             return true;
         }
         throw failure;
-    }
-
-    private List<Header> reportIfNotRecorded() {
-        String status = !invocation.answersClient() || call.answer().recorded() ? null
-                : call.httpResponse().header("Idempotency-Status");
-        if (status == null) {
-            return List.of();
-        }
-        invocation.request().setHeader("Idempotency-Status", status);
-        return List.of(new Header("Idempotency-Status", status));
     }
 }

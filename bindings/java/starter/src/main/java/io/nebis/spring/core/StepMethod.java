@@ -55,10 +55,19 @@ final class StepMethod implements AdvisedMethod {
             return MonoStep.of(this, target, CurrentAttempt.get());
         }
         Invocation invocation = begin(target, CurrentAttempt.get());
-        StepCall call = invocation.stepCall();
         // The step's advice and its resolver are no code of the request.
         Runnable leaveWrites = Effects.enterStep();
         Runnable leaveCalls = EffectScope.exemptCalls();
+        try {
+            return run(invocation);
+        } finally {
+            leaveCalls.run();
+            leaveWrites.run();
+        }
+    }
+
+    private Object run(Invocation invocation) throws Throwable {
+        StepCall call = invocation.stepCall();
         try {
             call.starting();
             Object value = invocation.owner().run(invocation, null);
@@ -68,8 +77,7 @@ final class StepMethod implements AdvisedMethod {
             call.threw(failure);
             throw failure;
         } finally {
-            leaveCalls.run();
-            leaveWrites.run();
+            call.caller().calledSteps().transaction().afterStep(name);
         }
     }
 
@@ -84,6 +92,7 @@ final class StepMethod implements AdvisedMethod {
         if (!request.steps().contains(name)) {
             throw misuse("is not among the steps of '" + request.name() + "'; add it to them");
         }
+        caller.calledSteps().transaction().beforeStep(name);
         return Invocation.ofStep(of(request), target, caller);
     }
 

@@ -173,7 +173,6 @@ public final class Effects implements WriteWatch {
         }
     }
 
-    /** Creates a watch that has not started. */
     public Effects(DoubtResolver resolver) {
         this.resolver = resolver;
         doubts = new Doubts(resolver.readOnly());
@@ -207,6 +206,22 @@ public final class Effects implements WriteWatch {
     /** Runs the guard before the first write becomes durable. An IllegalStateException stops that write. */
     public void guardWrites(Runnable guard) {
         mark = new WriteMark(guard);
+    }
+
+    /** Lets writes become durable without the guard, until the result is run. */
+    public Runnable liftGuard() {
+        WriteMark guard = mark;
+        mark = null;
+        return () -> mark = guard;
+    }
+
+    /** Returns whether this thread is in the call of a step that has left writes in its caller's transaction. */
+    public boolean hasOpenWritesOfStep() {
+        if (steps != null && CURRENT.get() == steps) {
+            JdbcInquiries.ask(steps.doubts.unsettled().stream().filter(Doubts.Group::isOpen).toList(), resolver);
+            return steps.hasOpenWrites();
+        }
+        return false;
     }
 
     /** From now on, the writes of steps count only for this attempt's callers. Call it before {@link #start}. */

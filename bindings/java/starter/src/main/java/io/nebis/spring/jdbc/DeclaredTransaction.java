@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.jdbc;
 
+import io.nebis.spring.boot.Pools;
 import io.nebis.spring.method.IdempotentMethod;
 import io.nebis.spring.support.Wrappers;
 import java.lang.reflect.Method;
@@ -11,6 +12,7 @@ import javax.sql.DataSource;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.NoSuchBeanDefinitionException;
 import org.springframework.beans.factory.annotation.BeanFactoryAnnotationUtils;
+import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionManager;
 import org.springframework.transaction.TransactionStatus;
@@ -95,6 +97,15 @@ record DeclaredTransaction(TransactionAttribute attribute, DataSource dataSource
 
     private List<RollbackRuleAttribute> rules() {
         return attribute instanceof RuleBasedTransactionAttribute declared ? declared.getRollbackRules() : List.of();
+    }
+
+    /** A routing data source chooses its database for each transaction. Several libraries have their own kind. */
+    boolean routes() {
+        return Pools.layers(dataSource).anyMatch(Pools::choosesTarget);
+    }
+
+    boolean connectsLazily() {
+        return Pools.layers(dataSource).anyMatch(LazyConnectionDataSourceProxy.class::isInstance);
     }
 
     /** Returns whether the method always runs in a transaction, and may write in it. */

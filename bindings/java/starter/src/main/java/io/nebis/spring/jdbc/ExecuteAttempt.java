@@ -161,6 +161,10 @@ final class ExecuteAttempt {
         if (watch == null || watch.ending() != null) {
             return;
         }
+        if (execution.method().isStepInTransaction()) {
+            watch = null; // its result must outlast a rollback, and its request refuses its rows
+            return;
+        }
         if (changesOnlyRows() && !succeedsWithoutWrites) {
             execution.effects().ifPresent(Effects::resolveDoubts);
         }

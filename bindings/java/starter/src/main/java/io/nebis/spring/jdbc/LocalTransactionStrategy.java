@@ -46,10 +46,7 @@ final class LocalTransactionStrategy implements TransactionStrategy {
     public TransactionPlan plan(IdempotentMethod method) {
         DeclaredTransaction transaction = DeclaredTransaction.of(method, beans);
         String mode = method.requestedSetting("mode");
-        if (method.annotation().steps().length > 0 && transaction != null && transaction.writes()) {
-            throw new IllegalArgumentException("it has steps, which a rollback would undo; move @Transactional to "
-                    + "the steps");
-        }
+        boolean hasStepsInTransaction = StepsInTransaction.isWanted(method, transaction);
         if (method.effects() == DeclaredEffects.DATABASE && !method.returnsFuture() && transaction != null
                 && transaction.writes() && transaction.dataSource() == null) {
             throw new IllegalArgumentException("it has effects = \"database\", but its writes cannot be watched: its "
@@ -57,6 +54,9 @@ final class LocalTransactionStrategy implements TransactionStrategy {
         }
         if (transaction != null && transaction.writes()) {
             checkRetryableExceptions(method, transaction);
+        }
+        if (hasStepsInTransaction) {
+            return stepsPlan(method, transaction);
         }
         if ("atomic".equalsIgnoreCase(mode)) {
             String obstacle = obstacle(method, transaction);
@@ -121,7 +121,7 @@ final class LocalTransactionStrategy implements TransactionStrategy {
         String obstacle = obstacle(method, transaction);
         if (obstacle == null && method.requestedSetting("shards") != null) {
             obstacle = "its records have `shards`";
-        } else if (obstacle == null && (routes(transaction) || !isOnRecordDatabase(method, transaction))) {
+        } else if (obstacle == null && (transaction.routes() || !isOnRecordDatabase(method, transaction))) {
             obstacle = ELSEWHERE + " (`mode: atomic` says that it is)";
         }
         if (obstacle != null) {
@@ -203,6 +203,22 @@ final class LocalTransactionStrategy implements TransactionStrategy {
         return new ExecutePlan(writing, marking, records, completing);
     }
 
+    private StepsPlan stepsPlan(IdempotentMethod method, DeclaredTransaction transaction) {
+        String obstacle = isOnRecordDatabase(method, transaction) ? obstacle(method, transaction) : ELSEWHERE;
+        if (obstacle != null) {
+            throw StepsInTransaction.separateCommits(obstacle);
+        }
+        Database database = database(method, transaction);
+        StepsInTransaction.checkIsolation(transaction, database);
+        String shortage = secondConnectionObstacle(method);
+        if (shortage != null) {
+            LOG.warn("Operation '{}' records its steps on a second connection while its transaction is open, and {}. "
+                    + "Allow more connections there than requests run at once, or they get `unavailable`.",
+                    method.name(), shortage);
+        }
+        return new StepsPlan(transaction, database);
+    }
+
     private AtomicPlan atomicPlan(IdempotentMethod method, DeclaredTransaction transaction) {
         String sender = "inside".equalsIgnoreCase(method.requestedSetting("claim"))
                 ? new ReachableCalls(method, beans).sender() : null;
@@ -210,7 +226,7 @@ final class LocalTransactionStrategy implements TransactionStrategy {
             throw new IllegalArgumentException("it has `claim: inside`, but " + sender + " calls another service, "
                     + "which a retry after a crash would repeat; remove `claim` from this operation");
         }
-        return new AtomicPlan(transaction, database(method, transaction), routes(transaction) || sender != null);
+        return new AtomicPlan(transaction, database(method, transaction), transaction.routes() || sender != null);
     }
 
     /** It is enough that the transaction can be there. Each call checks its connection. */
@@ -226,7 +242,7 @@ final class LocalTransactionStrategy implements TransactionStrategy {
         if (records.isEmpty() && !hosted) {
             return false;
         }
-        boolean borrowed = routes(transaction) ? records.isEmpty() && known.borrowedPool(name) != null
+        boolean borrowed = transaction.routes() ? records.isEmpty() && known.borrowedPool(name) != null
                 : known.borrowedDataSource(name) == transaction.dataSource();
         return borrowed || !records.isEmpty() && records.equals(database(method, transaction).location());
     }
@@ -270,11 +286,6 @@ final class LocalTransactionStrategy implements TransactionStrategy {
         }
     }
 
-    /** A routing data source chooses its database for each transaction. Several libraries have their own kind. */
-    private static boolean routes(DeclaredTransaction transaction) {
-        return Pools.layers(transaction.dataSource()).anyMatch(Pools::choosesTarget);
-    }
-
     /** Returns why the method's transaction cannot write a record, or null. */
     private String obstacle(IdempotentMethod method, DeclaredTransaction transaction) {
         if (transaction == null) {
@@ -295,7 +306,7 @@ final class LocalTransactionStrategy implements TransactionStrategy {
     /** Behind a routing data source, this is the database of the records, whichever target is the default. */
     private Database database(IdempotentMethod method, DeclaredTransaction transaction) {
         NebisSettings known = settings.getIfAvailable();
-        DataSource pool = known != null && routes(transaction) ? known.borrowedPool(dataSourceName(method)) : null;
+        DataSource pool = known != null && transaction.routes() ? known.borrowedPool(dataSourceName(method)) : null;
         return databases.computeIfAbsent(
                 List.of(transaction.dataSource(), Objects.requireNonNullElse(pool, transaction.dataSource())),
                 sources -> Database.inspect(sources.get(0), sources.get(1)));

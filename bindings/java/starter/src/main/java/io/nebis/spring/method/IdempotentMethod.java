@@ -50,6 +50,11 @@ public interface IdempotentMethod {
         return false;
     }
 
+    /** Returns whether it is a step of a request that has a transaction. */
+    default boolean isStepInTransaction() {
+        return false;
+    }
+
     /** Returns whether the engine may refuse the method's value because of its steps, so that the caller must wait. */
     default boolean needsAcceptance() {
         return false;

@@ -70,12 +70,13 @@ public final class AttemptRules {
 
         // The method has returned.
         FALLBACK_IN_DOUBT(a -> a.changesOnlyRows() && a.is(Exit.FALLBACK) && a.cannotTellWrites(), UNKNOWN),
+        ROWS_BEFORE_STEPS(a -> a.is(Contract.STEPS_WITHOUT_EFFECT) && a.commitsValueWithRecord(), STORE),
         STEPS_ASK_FOR_RETRY(a -> a.hasSteps() && a.is(Exit.RETRY_STATUS), FREE),
         FAILURE_BEFORE_STEPS(a -> a.is(Contract.STEPS_WITHOUT_EFFECT) && a.returnedFailure(), FREE),
         VALUE(a -> a.facts().exit().isValue(), STORE),
 
         // The method has thrown.
-        COMMITTED_EXCEPTION(a -> a.isDatabase() && a.is(Exit.COMMITTED_EXCEPTION), STORE),
+        COMMITTED_EXCEPTION(a -> (a.isDatabase() || a.hasSteps()) && a.is(Exit.COMMITTED_EXCEPTION), STORE),
         EXCEPTION_AFTER_WRITE(a -> a.isDatabase() && a.is(Writes.COMMITTED), STORE_REFUSAL),
         COORDINATOR_DECIDES(a -> a.isDatabase() && a.is(Writes.UNWATCHED), ASK_ENGINE),
         STEPS_DECIDE(a -> a.hasSteps() && a.is(Exit.EXCEPTION), ASK_ENGINE),

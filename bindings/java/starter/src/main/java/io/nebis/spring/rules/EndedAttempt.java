@@ -53,6 +53,10 @@ record EndedAttempt(Facts facts, Writes writes, int nextRule) {
         return is(Contract.STEPS) || is(Contract.STEPS_WITHOUT_EFFECT);
     }
 
+    boolean commitsValueWithRecord() {
+        return has(Circumstance.COMMITS_WITH_RECORD) && facts.exit().isValue();
+    }
+
     boolean cannotTellWrites() {
         return is(Writes.UNWATCHED) || is(Writes.IN_DOUBT);
     }

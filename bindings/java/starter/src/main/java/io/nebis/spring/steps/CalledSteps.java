@@ -16,6 +16,15 @@ public final class CalledSteps {
     private final Map<Throwable, Failure> failures = Collections.synchronizedMap(new IdentityHashMap<>(2));
     private final ParallelSteps parallel = new ParallelSteps();
     private volatile boolean replayed;
+    private volatile StepTransaction transaction = StepTransaction.NONE;
+
+    public void runIn(StepTransaction own) {
+        transaction = own;
+    }
+
+    public StepTransaction transaction() {
+        return transaction;
+    }
 
     /** A {@code refusal} ends the request too, unless that catches it. */
     public void failed(Throwable failure, int stepId, boolean refusal) {

@@ -38,6 +38,11 @@ public final class Step {
         return AnnotatedElementUtils.findMergedAnnotation(method, IdempotentStep.class);
     }
 
+    /** The name of a step's operation begins with that of its request. */
+    String name(IdempotentMethod method) {
+        return method.name().substring(method.name().lastIndexOf('.') + 1);
+    }
+
     public String itemExpression() {
         return annotation.item();
     }

@@ -74,6 +74,7 @@ public final class StepCall {
 
     public void recording(Result result) {
         recorded = result;
+        caller.calledSteps().transaction().beforeRecord(step.name(method));
     }
 
     /** The step has run, and the request gets its value or, if {@code failure} is not null, its exception. */

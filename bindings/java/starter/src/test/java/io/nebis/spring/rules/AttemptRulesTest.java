@@ -167,8 +167,13 @@ class AttemptRulesTest {
     @Test
     void aValueThatCommitsWithItsRecordIsNeverUnknown() {
         checkWith(Set.of(Circumstance.COMMITS_WITH_RECORD), Progress.NOT_DECLARED,
-                one -> one.writes == Writes.UNWATCHED, (one, decision) ->
-                        decision.certainty() == (one.result() == Certainty.UNKNOWN ? Certainty.DONE : one.result()));
+                one -> one.writes == Writes.UNWATCHED, (one, decision) -> {
+                    // Its rows commit, so the steps' lack of an effect does not free its key.
+                    boolean hasRowsBeforeSteps = one.contract == Contract.STEPS_WITHOUT_EFFECT && one.exit.isValue()
+                            && one.declaration != Declaration.MARKED_NOT_EXECUTED;
+                    boolean isStored = one.result() == Certainty.UNKNOWN || hasRowsBeforeSteps;
+                    return decision.certainty() == (isStored ? Certainty.DONE : one.result());
+                });
     }
 
     @Test
