@@ -54,6 +54,11 @@ public class Partners implements AutoCloseable {
         return received.stream().filter(line -> line.matches("/" + what + "\\?" + reference + "&.*")).count();
     }
 
+    /** Counts the charges of a provider that recognizes a repeated key. */
+    public long countKeys(String reference) {
+        return received.stream().filter(line -> line.matches("/keyed\\?" + reference + "&.*")).distinct().count();
+    }
+
     void send(String what, String reference) {
         send("RestClient", what, reference, IdempotentContext.current().attempt().key());
     }

@@ -36,6 +36,7 @@ final class Client {
     private final CrashPlan plan;
     private final Probes probes;
     private final BackgroundTasks tasks;
+    private final OpenRecords records = new OpenRecords();
     private Thread newestThread;
     /** The attempt whose threads are parked, or null. */
     private Attempt dead;
@@ -74,6 +75,7 @@ final class Client {
             }));
         }
         await("the request", () -> attempt.isDead() || attempt.hasEnded());
+        records.note(attempt);
         if (!attempt.isDead()) {
             await("an @Async task", () -> tasks.haveEnded(deadThreads()));
             probes.attempts.remove(attempt);
@@ -133,6 +135,10 @@ final class Client {
         probes.attempts.remove(dead);
         dead = null;
         return heldLock;
+    }
+
+    void removeOpenRecords() {
+        records.remove(plan.beans);
     }
 
     /** Leaves no thread parked, also if the test has failed halfway. */

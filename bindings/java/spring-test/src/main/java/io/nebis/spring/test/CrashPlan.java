@@ -24,13 +24,14 @@ public final class CrashPlan {
     final Map<String, Counter> counters = new LinkedHashMap<>();
     Callable<String> keys = () -> UUID.randomUUID().toString();
     CrashTest.Action setUp = key -> { };
-    /** These six are null unless the test sets them. */
+    /** These seven are null unless the test sets them. */
     Predicate<CrashTest.Answer> isSuccess;
     CrashTest.SecondKey secondKey;
     CrashTest.Action otherWay;
     CrashTest.Action anotherUser;
     CrashTest.Action beginRefusal;
     CrashTest.Action endRefusal;
+    CrashTest.Action afterDeath;
     boolean forbidsOperator;
     boolean allowsJavaLocks;
     Duration timeout = Duration.ofSeconds(30);
@@ -64,6 +65,15 @@ public final class CrashPlan {
     /** Prepares each new request, as by filling a cart. It does not run for a retry, and its changes do not count. */
     public CrashPlan given(CrashTest.Action preparation) {
         setUp = Objects.requireNonNull(preparation, "preparation");
+        return this;
+    }
+
+    /**
+     * Runs between each death and its retry. Change what may change meanwhile, such as a price, or clear what a restart
+     * would. What it does to the counters does not count.
+     */
+    public CrashPlan onDeath(CrashTest.Action change) {
+        afterDeath = Objects.requireNonNull(change, "change");
         return this;
     }
 

@@ -285,6 +285,16 @@ final class Judge {
     }
 
     private String remedyForStuck(Reply last, Counts effects) {
+        IdempotentMethod step = last.stepWithOtherArguments().orElse(null);
+        if (step != null) {
+            return "The retry passes other arguments to " + Methods.nameOf(step) + ", such as a new id or another "
+                    + "price. Take that value from a step of the kind LOOKUP. In place of a generated id, send "
+                    + "providerKey(), and store the provider's id in your row.";
+        }
+        if (hasMissedItsSteps(last)) {
+            return "The retry ends before it has replayed its finished steps, as when a product has sold out since. "
+                    + "Give the request an onAbandoned callback that undoes them.";
+        }
         if (last.needsOperator()) {
             return "Only a part of the effects is done, so an operator can neither confirm nor repeat the request. Use "
                     + "one transaction, or steps. An effect outside the database needs effects = \"external\".";
@@ -296,6 +306,11 @@ final class Judge {
         return !missesRecord(last) ? "" : "The retry never reaches its record, because other code answers it first. "
                 + "Put @Idempotent above that code. If that answer tells the client that its request has succeeded, "
                 + "say so with success().";
+    }
+
+    private boolean hasMissedItsSteps(Reply last) {
+        return last.ran() && isOpen(last) && last.calls().size() == 1 && cleanRun.calls.stream()
+                .anyMatch(call -> call.method != null && call.method.isStepInTransaction());
     }
 
     private String remedyForDouble(String name, Scenarios.Interruption one) {

@@ -36,6 +36,10 @@ final class Notes {
         clean.opaqueCalls.stream().sorted().forEach(name -> notTried("retries inside " + name + ", because the test "
                 + "injects its faults outside that call. A client that repeats a call after a timeout must send the "
                 + "same key each time"));
+        if (plan.afterDeath == null && clean.calls.stream().anyMatch(call -> call.method != null
+                && call.method.isStepInTransaction())) {
+            notTried("a price or a stock that changes between a charge and its retry; change it in onDeath()");
+        }
         if (plan.beginRefusal == null) {
             notTried("a refusal that later ends, such as an empty wallet; add refusal()");
         }

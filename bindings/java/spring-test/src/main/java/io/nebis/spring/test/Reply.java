@@ -2,9 +2,11 @@
 package io.nebis.spring.test;
 
 import io.nebis.spring.IdempotentException;
+import io.nebis.spring.method.IdempotentMethod;
 import io.nebis.spring.method.MethodKind;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /** What an attempt got. It is seen on the server's side, so the test may use any client. */
@@ -41,6 +43,13 @@ record Reply(List<ProtectedCall> calls, Response response, Throwable clientFailu
     boolean hasProblem(String problem) {
         return calls.stream().anyMatch(call -> problem.equals(call.problem())
                 && !Methods.isStepOfKind(call.method, "optional"));
+    }
+
+    /** Returns the step that the attempt has called with other arguments than an earlier one, if that stopped it. */
+    Optional<IdempotentMethod> stepWithOtherArguments() {
+        return calls.stream().filter(call -> call.method != null && call.method.isStep()
+                && call.failure instanceof IdempotentException refusal && "stopped".equals(refusal.getProblem())
+                && refusal.getMessage().contains("with other arguments")).map(call -> call.method).findFirst();
     }
 
     /** Returns the exception that left a protected method, or null. */

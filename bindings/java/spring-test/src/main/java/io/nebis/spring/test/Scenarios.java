@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.test;
 
+import io.nebis.jni.NativeException;
+import io.nebis.spring.IdempotentException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -84,6 +86,7 @@ final class Scenarios {
             }
             judge.writeAfterCompletion(interruptions).ifPresent(rows::add);
             notes.describe(plan, learned, successes, interruptions);
+            removeOpenRecords();
             String methods = Reply.of(learned).outermost().filter(call -> call.method != null)
                     .map(call -> Methods.nameOf(call.method)).distinct().collect(Collectors.joining(" and "));
             return new CrashReport(String.format(Locale.ROOT, "%s, %d scenarios in %.1f s%s. A clean run has %s.",
@@ -91,6 +94,14 @@ final class Scenarios {
                     describeOperatorPoints(), clean), rows, notes.lines(), hasPassed());
         } finally {
             client.close();
+        }
+    }
+
+    private void removeOpenRecords() {
+        try {
+            client.removeOpenRecords();
+        } catch (IdempotentException | NativeException failure) {
+            notes.lines().add("Some records of this test are still open: " + failure.getMessage());
         }
     }
 
@@ -292,9 +303,13 @@ final class Scenarios {
         }
     }
 
-    private Interruption retryAfterDeath(List<Point.Fault> faults, Attempt dead, String key, Counts before) {
+    private Interruption retryAfterDeath(List<Point.Fault> faults, Attempt dead, String key, Counts atStart) {
         client.kill(dead);
-        Counts atDeath = since(before);
+        Counts atDeath = since(atStart);
+        if (plan.afterDeath != null) {
+            prepare("onDeath()", plan.afterDeath, key);
+        }
+        Counts before = plan.afterDeath == null ? atStart : client.count().minus(atDeath);
         AtomicReference<Success> success = new AtomicReference<>();
         Client.Retries retries = client.retry(key, reply -> noteSuccess(success, reply, before));
         Counts effects = since(before);

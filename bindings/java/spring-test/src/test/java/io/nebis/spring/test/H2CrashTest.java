@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import static org.springframework.test.web.servlet.request.MockMvcRequestBuilders.post;
 
 import com.zaxxer.hikari.HikariDataSource;
+import io.nebis.shop.Sales;
 import io.nebis.shop.Senders;
 import io.nebis.shop.Services;
 import io.nebis.shop.Shop;
@@ -66,6 +67,7 @@ class H2CrashTest extends EffectMarkCases {
         "blindResolver | charges | DOUBLED | die after POST /charge | charges=2",
         "retriedTimeout | charges | DOUBLED | fail after POST /charge | charges=2",
         "betweenSteps | orders points charges | DOUBLED | die before POST /charge | outside the steps",
+        "sale?passes=id | orders payments | STUCK | die before commit | passes other arguments to pay()",
         "staleEntity | orders parcels | LOST | die after confirm() | orders=1 parcels=0",
         "forgottenRefund | charges parcels | LOST | fail before POST /parcel | charges=1 parcels=0"})
     void findsAMistake(String path, String counters, Verdict verdict, String scenario, String text) {
@@ -91,6 +93,24 @@ class H2CrashTest extends EffectMarkCases {
         "callersTransaction, orders, die after commit"})
     void passesACorrectMethod(String path, String counters, String scenario) {
         assertThat(scenarios(plan(path, counters).forbidOperator().verify(), Verdict.OK)).contains(scenario);
+    }
+
+    @Test
+    void theTestLeavesNoRecordOpen() {
+        String open = "SELECT count(*) FROM crash_record WHERE status IN (0, 4) AND biz_type LIKE 'saleWithoutKey%'";
+        assertThat(scenarios(plan("saleWithoutKey", "orders charges").verify(), Verdict.OPERATOR))
+                .contains("die after POST /charge").noneMatch(one -> one.contains("commit"));
+        assertThat(jdbc.queryForObject(open, int.class)).isZero();
+    }
+
+    @Test
+    void aPriceOrAStockThatChangesAfterTheChargeIsFound() {
+        CrashPlan plan = plan("sale?passes=price", "orders payments").given(key -> Sales.PRICE.set(5));
+        assertThat(plan.verify().toString()).contains("change it in onDeath()");
+        CrashReport report = plan.onDeath(key -> Sales.PRICE.set(6)).run();
+        assertThat(scenarios(report, Verdict.STUCK)).contains("die after POST /keyed", "die before commit");
+        assertThat(report.toString()).contains("passes other arguments to pay()", "LOOKUP");
+        assertThat(plan.onDeath(key -> Sales.PRICE.set(0)).run().toString()).contains("an onAbandoned callback");
     }
 
     @Test

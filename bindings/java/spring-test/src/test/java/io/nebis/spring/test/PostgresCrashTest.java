@@ -6,6 +6,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.nebis.shop.Services;
 import io.nebis.shop.Shop;
+import io.nebis.spring.IdempotentOperator;
+import io.nebis.spring.IdempotentOutcomeResolver.Finding;
 import io.nebis.spring.test.CrashReport.Verdict;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,6 +15,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -30,6 +33,7 @@ import org.springframework.test.context.ActiveProfiles;
 @ActiveProfiles("postgres")
 class PostgresCrashTest extends EffectMarkCases {
     @Autowired TestRestTemplate http;
+    @Autowired IdempotentOperator operator;
 
     /** A request that waits in the other process, and what its simulated death gave. */
     private record Death(String path, String key, String counters, Scenarios.Interruption simulated) { }
@@ -85,7 +89,8 @@ class PostgresCrashTest extends EffectMarkCases {
         List<Death> deaths = new ArrayList<>();
         Map.of("bankInTransaction", "orders charges", "claimInside", "orders points", "twoTransactions",
                 "orders points", "aboveService", "orders", "completed", "orders", "checkout",
-                "orders charges parcels", "paid", "points charges", "paidAboveService", "points charges")
+                "orders charges parcels", "paid", "points charges", "paidAboveService", "points charges",
+                "sale", "orders points payments", "saleWithoutKey", "orders charges")
                 .forEach((path, counters) -> {
                     Scenarios scenarios = new Scenarios(plan(path, counters));
                     scenarios.run();
@@ -102,7 +107,31 @@ class PostgresCrashTest extends EffectMarkCases {
             Client.Retries real = new Client(plan, new BackgroundTasks(plan.beans)).retry(death.key());
             assertThat(real + " " + effectsOf(death)).as(scenario)
                     .isEqualTo(death.simulated().retries() + " " + death.simulated().effects());
+            if (death.path().startsWith("sale")) {
+                assertPaidAndBookedOnce(death, real.last().needsOperator());
+            }
         }
+    }
+
+    /** Only a death inside a call without a key needs an operator, who settles that step. */
+    private void assertPaidAndBookedOnce(Death death, boolean needsOperator) {
+        Point point = death.simulated().point();
+        boolean isInCall = death.simulated().faults().stream()
+                .anyMatch(fault -> fault.point().site().endsWith(" saleWithoutKey.payWithoutKey")
+                        && fault.point().kind() != Point.Kind.AFTER_METHOD);
+        assertThat(needsOperator).as(death.path() + " " + point).isEqualTo(isInCall);
+        if (needsOperator) {
+            IdempotentOperator.Entry step = Stream
+                    .iterate(operator.held(null), Objects::nonNull,
+                            page -> page.next() == null ? null : operator.held(page.next()))
+                    .flatMap(page -> page.entries().stream())
+                    .filter(held -> death.key().equals(held.fields().get("order"))).findFirst().orElseThrow();
+            operator.settle(step, count("charges", death.key()) > 0 ? Finding.happened(null) : Finding.didNotHappen(),
+                    "test", "the bank's ledger");
+            send(death.path(), death.key());
+        }
+        assertThat(death.counters().split(" ")).as(death.path() + " " + point)
+                .allMatch(name -> count(name, death.key()) == 1);
     }
 
     private void holdAndKill(List<Death> deaths, Path folder) throws Exception {

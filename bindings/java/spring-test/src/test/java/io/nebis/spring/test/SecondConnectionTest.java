@@ -2,13 +2,16 @@
 package io.nebis.spring.test;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.nebis.shop.Checkout;
+import io.nebis.shop.Partners;
 import io.nebis.shop.Payments;
 import io.nebis.shop.Shop;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
+import java.util.UUID;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -20,6 +23,7 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.AbstractDataSource;
+import org.springframework.web.client.RestTemplate;
 
 /** Where an effect's mark might wait for a connection forever, a method promises none. */
 @Tag("crashes")
@@ -59,6 +63,22 @@ class SecondConnectionTest {
                         + "?prepareThreshold=0",
                 "--spring.datasource.username=app", "--spring.datasource.password=app-secret");
         assertThat(log.getOut()).contains("'marking' needs an operator", "behind a connection pooler");
+    }
+
+    @Test
+    void aStepDoesNotRunIfItsTransactionHasPgBouncersOnlyConnection(CapturedOutput log) {
+        try (var context = new SpringApplicationBuilder(Shop.class).run("--logging.level.io.nebis=warn",
+                "--spring.datasource.url=jdbc:postgresql://${NEBIS_TEST_POSTGRES_PGBOUNCER_POOLER}/single"
+                        + "?prepareThreshold=0",
+                "--spring.datasource.username=app", "--spring.datasource.password=app-secret", "--server.port=0",
+                "--nebis.idempotent.operations.saleWithoutKey.payWithoutKey.budget-millis=500")) {
+            String url = "http://127.0.0.1:" + context.getEnvironment().getProperty("local.server.port");
+            String key = UUID.randomUUID().toString();
+            assertThatThrownBy(() -> KilledShop.send(new RestTemplate(), url, "saleWithoutKey", key))
+                    .hasMessageContaining("urn:nebis:problem:unavailable");
+            assertThat(context.getBean(Partners.class).count("charge", key)).isZero();
+        }
+        assertThat(log.getOut()).contains("'saleWithoutKey' records its steps on a second connection");
     }
 
     @Test

@@ -6,6 +6,7 @@ import static org.springframework.test.web.servlet.request.MockMvcRequestBuilder
 
 import io.nebis.shop.Mailer;
 import io.nebis.shop.Partners;
+import io.nebis.shop.Sales;
 import io.nebis.shop.Services;
 import io.nebis.spring.test.CrashReport.Verdict;
 import java.io.IOException;
@@ -66,6 +67,7 @@ abstract class ShopCases {
         return switch (name) {
             case "mails" -> mailer.sent.size();
             case "charges" -> partners.count("charge", pattern) - partners.count("refund", pattern);
+            case "payments" -> partners.countKeys(pattern);
             case "parcels" -> partners.count("parcel", pattern);
             default -> jdbc.queryForObject("SELECT count(*) FROM crash_" + name + " WHERE reference LIKE ?",
                     Long.class, order);
@@ -115,6 +117,15 @@ abstract class ShopCases {
         assertThat(scenarios(report, Verdict.UNDONE)).contains("fail before POST /parcel",
                 "fail before POST /parcel, then die before DELETE FROM crash_orders");
         assertThat(scenarios(report, Verdict.OPERATOR)).isNotEmpty().allMatch(one -> one.contains("refund"));
+    }
+
+    @Test
+    void aPaymentInATransactionNeedsNoOperatorAlthoughItsPriceChanges() {
+        CrashReport report = plan("sale", "orders points payments").onDeath(key -> Sales.PRICE.incrementAndGet())
+                .forbidOperator().verify();
+        assertThat(scenarios(report, Verdict.OK)).contains("die after POST /keyed", "fail after POST /keyed",
+                "die before commit", "fail before commit", "die after commit", "fail after commit");
+        assertThat(report.toString()).doesNotContain("onDeath()");
     }
 
     @Test

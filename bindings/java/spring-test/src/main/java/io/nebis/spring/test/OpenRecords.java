@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.test;
+
+import io.nebis.jni.NativeAdmin;
+import io.nebis.jni.NativeEngine;
+import io.nebis.spring.IdempotentOperator;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.springframework.beans.factory.BeanFactory;
+
+/** Removes the records that a test has left open. They would alert an operator, and refuse a change of effects. */
+final class OpenRecords {
+    private static final int ID_BYTES = 8;
+    private static final String PURGE = """
+            {"version": %s, "status": "unknown", "reason": "made by a crash test"}""";
+
+    private final Set<String> ids = new HashSet<>();
+
+    void note(Attempt attempt) {
+        attempt.calls.stream().map(call -> call.traceId).filter(Objects::nonNull).map(OpenRecords::idOf)
+                .forEach(ids::add);
+    }
+
+    /** An open request keeps its steps, so it comes first. */
+    void remove(BeanFactory beans) {
+        IdempotentOperator operator = beans.getBean(IdempotentOperator.class);
+        NativeAdmin admin = new NativeAdmin(beans.getBean(NativeEngine.class));
+        Stream.<Function<String, IdempotentOperator.Page>>of(operator::unfinished, operator::held)
+                .forEach(list -> own(list).forEach(entry -> admin.call("records/" + entry.id() + "/purge",
+                        PURGE.formatted(entry.version()), "crash test", null)));
+    }
+
+    private List<IdempotentOperator.Entry> own(Function<String, IdempotentOperator.Page> list) {
+        List<IdempotentOperator.Entry> found = new ArrayList<>();
+        String cursor = null;
+        do {
+            IdempotentOperator.Page page = list.apply(cursor);
+            page.entries().stream().filter(entry -> ids.contains(entry.id())).forEach(found::add);
+            cursor = page.next();
+        } while (cursor != null);
+        return found;
+    }
+
+    private static String idOf(String traceId) {
+        try {
+            byte[] digest = MessageDigest.getInstance("SHA-256").digest(traceId.getBytes(StandardCharsets.UTF_8));
+            return HexFormat.of().formatHex(digest, 0, ID_BYTES);
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+}
