@@ -3,6 +3,7 @@ package io.nebis.spring.jdbc;
 
 import io.nebis.spring.support.Wrappers;
 import java.util.List;
+import java.util.Objects;
 import org.springframework.transaction.NoTransactionException;
 import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.interceptor.TransactionAspectSupport;
@@ -25,7 +26,7 @@ final class DeferredWrites {
     static void flush() {
         for (Object holder : List.copyOf(TransactionSynchronizationManager.getResourceMap().values())) {
             Object entities = Wrappers.property(holder, "getEntityManager");
-            if (entities != null && Boolean.TRUE.equals(Wrappers.property(entities, "isJoinedToTransaction"))) {
+            if (entities != null && isInTransaction(entities)) {
                 Wrappers.property(entities, "flush");
             }
             Object statements = Wrappers.property(holder, "getSqlSession");
@@ -33,5 +34,11 @@ final class DeferredWrites {
                 Wrappers.property(statements, "flushStatements");
             }
         }
+    }
+
+    /** With open-in-view, the manager is a proxy that does not know of the transaction. */
+    private static boolean isInTransaction(Object entities) {
+        Object target = Objects.requireNonNullElse(Wrappers.property(entities, "getTargetEntityManager"), entities);
+        return Boolean.TRUE.equals(Wrappers.property(target, "isJoinedToTransaction"));
     }
 }
