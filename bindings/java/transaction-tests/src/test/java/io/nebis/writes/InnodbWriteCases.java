@@ -65,6 +65,7 @@ abstract class InnodbWriteCases extends JudgedCases {
 
     @Test
     void aRollbackDoesNotUndoAWriteToATableWithoutTransactions() {
+        judge.execute("delete from journal");
         for (Method method : transactionalMethods()) {
             assertThat(afterException(method, sql("insert into journal values (1)"))).isEqualTo(Retry.UNKNOWN);
             assertThat(afterException(method, sql("insert into ledger select entry from journal",
@@ -136,6 +137,8 @@ abstract class InnodbWriteCases extends JudgedCases {
     void druidsWallAllowsTheQuestions() throws SQLException {
         Method method = requests::recordedAfterCommit;
         ((RecordingPool) jdbc.getDataSource()).behindWall(() -> {
+            learnAsAtStart();
+            assertThat(afterException(method, sql("insert into journal values (1)"))).isEqualTo(Retry.UNKNOWN);
             assertRollbackIsNoticed(method);
             assertThat(afterException(method, sql("call could_commit(@amount)"))).isEqualTo(Retry.RUNS);
             assertThat(afterRefusal(method, sql("select balance(1)"))).isEqualTo(Retry.RUNS);

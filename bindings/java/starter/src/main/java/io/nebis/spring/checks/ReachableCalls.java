@@ -20,8 +20,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.Set;
+import java.util.WeakHashMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.commons.logging.LogFactory;
 import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
 import org.springframework.asm.Type;
@@ -40,6 +42,8 @@ public final class ReachableCalls {
     private static final Set<String> TAKES_METHOD = Set.of("exchange", "execute", "method");
     /** Such a method has its own record or transaction, or makes a bean. */
     private static final Set<String> BOUNDARIES = Set.of("Idempotent", "IdempotentStep", "GlobalTransactional", "Bean");
+    private static final Map<ConfigurableListableBeanFactory, List<Class<?>>> BEAN_CLASSES =
+            Collections.synchronizedMap(new WeakHashMap<>());
 
     private final ConfigurableListableBeanFactory beans;
     private final Class<?> bean;
@@ -132,11 +136,18 @@ public final class ReachableCalls {
             return List.of();
         }
         List<Class<?>> types = new ArrayList<>(List.of(owner));
-        for (String one : beans.getBeanNamesForType(owner, true, false)) {
-            Class<?> type = Objects.requireNonNullElse(AutoProxyUtils.determineTargetClass(beans, one), owner);
-            types.add(ClassUtils.getUserClass(type));
-        }
+        BEAN_CLASSES.computeIfAbsent(beans, ReachableCalls::classesOf).stream().filter(owner::isAssignableFrom)
+                .forEach(types::add);
         return types;
+    }
+
+    /** It creates no bean, and looks behind proxies. */
+    private static List<Class<?>> classesOf(ConfigurableListableBeanFactory beans) {
+        return Stream.of(beans.getBeanDefinitionNames()).filter(name -> !beans.getBeanDefinition(name).isAbstract())
+                .<Class<?>>map(name -> beans.getMergedBeanDefinition(name).getAttribute(
+                        AutoProxyUtils.ORIGINAL_TARGET_CLASS_ATTRIBUTE) instanceof Class<?> target
+                        ? target : beans.getType(name, false))
+                .filter(Objects::nonNull).<Class<?>>map(ClassUtils::getUserClass).distinct().toList();
     }
 
     private static boolean isOfClient(Member call) {

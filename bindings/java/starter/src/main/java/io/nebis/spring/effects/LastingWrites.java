@@ -34,9 +34,9 @@ public record LastingWrites(Set<String> tables, Set<String> functions, Set<Strin
     private static final LastingWrites NONE = new LastingWrites(Set.of(), Set.of(), Set.of());
     private static final Map<String, LastingWrites> BY_URL = new ConcurrentHashMap<>();
     private static final String TABLES = "SELECT table_name FROM information_schema.tables WHERE table_schema = "
-            + "DATABASE() AND engine IN ('MyISAM', 'MRG_MYISAM', 'Aria', 'MEMORY', 'ARCHIVE', 'CSV', 'FEDERATED')";
+            + "'%s' AND engine IN ('MyISAM', 'MRG_MYISAM', 'Aria', 'MEMORY', 'ARCHIVE', 'CSV', 'FEDERATED')";
     private static final String HIDDEN_VIEWS = "SELECT table_name FROM information_schema.views WHERE table_schema = "
-            + "DATABASE() AND CHAR_LENGTH(COALESCE(view_definition, '')) = 0 LIMIT 1000";
+            + "'%s' AND CHAR_LENGTH(COALESCE(view_definition, '')) = 0 LIMIT 1000";
     private static final String LINKING_FUNCTIONS = "SELECT proname, prosrc FROM pg_catalog.pg_proc p JOIN "
             + "pg_catalog.pg_language l ON l.oid = prolang WHERE lanname IN ('sql', 'plpgsql') "
             + "AND prosrc ~* 'dblink|pg_background'";
@@ -51,8 +51,10 @@ public record LastingWrites(Set<String> tables, Set<String> functions, Set<Strin
         SqlDialect dialect = SqlDialect.of(connection.getMetaData().getDatabaseProductName());
         LastingWrites found = NONE;
         if (dialect == SqlDialect.MYSQL) {
-            found = new LastingWrites(names(JdbcInquiries.rowsOrNone(connection, TABLES)), Set.of(),
-                    writingViews(connection));
+            // Druid's wall does not allow DATABASE() in a condition.
+            String schema = String.valueOf(connection.getCatalog()).replace("\\", "\\\\").replace("'", "''");
+            found = new LastingWrites(names(JdbcInquiries.rowsOrNone(connection, TABLES.formatted(schema))), Set.of(),
+                    writingViews(connection, schema));
         } else if (dialect == SqlDialect.POSTGRES) {
             found = new LastingWrites(Set.of(), names(JdbcInquiries.rowsOrNone(connection, LINKING_FUNCTIONS).stream()
                     .filter(row -> CHANGE.matcher(row[1]).find()).toList()), Set.of());
@@ -90,8 +92,8 @@ public record LastingWrites(Set<String> tables, Set<String> functions, Set<Strin
     }
 
     /** MySQL refuses to open a view in a read-only transaction if one of its functions writes, even for no row. */
-    private static Set<String> writingViews(Connection connection) {
-        List<String[]> hidden = JdbcInquiries.rowsOrNone(connection, HIDDEN_VIEWS);
+    private static Set<String> writingViews(Connection connection, String schema) {
+        List<String[]> hidden = JdbcInquiries.rowsOrNone(connection, HIDDEN_VIEWS.formatted(schema));
         Set<String> writing = new HashSet<>();
         if (hidden.isEmpty() || Transactions.isActive()) {
             return writing;
