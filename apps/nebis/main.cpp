@@ -17,7 +17,8 @@ namespace nebis::app {
 ExitCode report(const Error& error) {
     std::fprintf(stderr, "nebis: %s\n", error.text().c_str());
     if (error.code() == admin_tables_missing) return ExitCode::needs_up;
-    if (error.code() == "invalid" || error.code() == "reason-missing") return ExitCode::usage;
+    if (error.code() == "invalid" || error.code() == "reason-missing" || error.code() == "rows-missing")
+        return ExitCode::usage;
     if (is_refusal(error)) return ExitCode::refused;
     switch (error.kind()) {
         case ErrorKind::misconfigured: return ExitCode::configuration;

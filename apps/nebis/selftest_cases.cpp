@@ -138,7 +138,9 @@ public:
         const Response truth{201, {}, "effect 1", false};
         const auto settled = after_lock_release(
             [&] {
-                return one_.engine.settle(at_one_, request_, {Resolution::Kind::happened, truth}, "selftest");
+                return one_.engine.settle(
+                    at_one_, request_, {.kind = Resolution::Kind::happened, .response = truth, .rows_repaired = true},
+                    "selftest");
             },
             lock_is_held);
         if (!settled || !*settled) wrong("the outcome could not be settled");

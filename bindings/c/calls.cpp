@@ -66,6 +66,13 @@ const nebis_attempt* nebis_get_attempt(const nebis_call* call) {
     return call && call->attempt ? &*call->attempt : nullptr;
 }
 
+nebis_status nebis_provider_key(const nebis_call* call, char** key) {
+    if (call && call->was_forked()) return api::forked();
+    const auto execution = call && key ? call->execution() : std::nullopt;
+    if (!execution) return api::misuse("nebis_provider_key: pass a call whose handler is running, and a result");
+    return api::guarded([&] { return api::give(execution->provider_key(), key); });
+}
+
 int nebis_holds_lease(const nebis_call* call) {
     if (!call || call->was_forked()) return 0;
     const auto execution = call->execution();

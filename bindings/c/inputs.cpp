@@ -221,8 +221,8 @@ nebis_status read_input(const char* function, const nebis_claim_result* given, n
 
 nebis_status read_input(const char* function, const nebis_result* given, nebis_result& known) {
     if (const nebis_status status = copy_sized(function, "result", given, known)) return status;
-    if ((known.flags &
-         ~std::uint64_t{NEBIS_HTTP_RULES | NEBIS_IGNORE_RETRYABLE_LIST | NEBIS_IGNORE_CLASSIFIER_RETRY}) != 0)
+    if ((known.flags & ~std::uint64_t{NEBIS_HTTP_RULES | NEBIS_IGNORE_RETRYABLE_LIST | NEBIS_IGNORE_CLASSIFIER_RETRY |
+                                      NEBIS_ROWS_REPAIRED}) != 0)
         return misuse(std::string(function) + ": result.flags has an unknown flag; zero the struct first");
     if (has_http_rules(known) && (known.response.status < 200 || known.response.status > 599))
         return misuse(std::string(function) + ": with NEBIS_HTTP_RULES, result.response.status must be 200 to 599");
@@ -328,7 +328,8 @@ Resolution resolution_of(const nebis_result& result, const std::shared_ptr<const
     switch (has_http_rules(result) ? nebis_http_certainty(&result.response) : result.certainty) {
         case NEBIS_DONE: {
             FirstCaller nobody;
-            return {Resolution::Kind::happened, result_of(result, presentation, nobody).response};
+            return {Resolution::Kind::happened, result_of(result, presentation, nobody).response,
+                    (result.flags & NEBIS_ROWS_REPAIRED) != 0};
         }
         case NEBIS_REJECTED: {
             Response refusal = response_of(result.response);

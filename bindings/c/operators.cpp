@@ -142,3 +142,12 @@ nebis_status nebis_declare_values(nebis_operation* operation, nebis_value_form f
         return NEBIS_OK;
     });
 }
+
+nebis_status nebis_declare_traits(nebis_operation* operation, uint64_t traits) {
+    if (!operation || (traits & ~std::uint64_t{NEBIS_OWN_ROWS | NEBIS_WINDOW}) != 0)
+        return nebis::c::misuse("nebis_declare_traits: the operation is null, or a trait is not known");
+    auto& state = *operation->operation.state();
+    if ((traits & NEBIS_WINDOW) != 0) state.has_window = true;
+    if ((traits & NEBIS_OWN_ROWS) != 0 && !state.has_own_rows.exchange(true)) state.note_is_outdated = true;
+    return NEBIS_OK;
+}

@@ -50,6 +50,7 @@ Resolution CallbackResolver::ask(const Record& record, nebis_question question, 
     const std::unique_ptr<CallbackResolver, void (*)(CallbackResolver*)> entered(
         this, [](CallbackResolver* resolver) { resolver->leave(); });
     question.operation = bytes_of(record.operation);
+    question.provider_key = bytes_of(record.provider_key);
     question.fencing_token = record.version;
     question.timeout_millis = left.count();
     nebis_resolution resolution{presentation_};

@@ -201,7 +201,7 @@ Resolution resolution_of(const Input& input) {
         headers.push_back({"Content-Type", std::move(type)});
     if (!exception_type.empty()) headers.push_back(parsed("exception_type", exception_type_header(exception_type)));
     return {outcome == "happened" ? Resolution::Kind::happened : Resolution::Kind::refused,
-            settled_response(status, input.document("body"), std::move(headers)).value()};
+            settled_response(status, input.document("body"), std::move(headers)).value(), input.flag("rows_repaired")};
 }
 
 std::string serve_settle(const ApiCall& call) {
@@ -263,7 +263,8 @@ const std::vector<ApiRoute>& api_routes() {
         {"GET", "records/{id}", {"bodies"}, serve_record},
         {"POST",
          "records/{id}/settle",
-         {"version", "reason", "outcome", "status", "body", "content_type", "exception_type", "corrects", "dry_run"},
+         {"version", "reason", "outcome", "status", "body", "content_type", "exception_type", "corrects",
+          "rows_repaired", "dry_run"},
          serve_settle,
          true},
         {"POST", "records/{id}/purge", {"version", "status", "reason", "dry_run"}, serve_purge, true},
@@ -275,7 +276,7 @@ const std::vector<ApiRoute>& api_routes() {
         {"POST",
          "bulk/jobs",
          {"action", "records", "filter", "file", "outcome", "response", "refusal", "again", "free_unmentioned",
-          "booking_delay", "complete", "explained"},
+          "booking_delay", "complete", "explained", "rows_repaired"},
          serve_new_job,
          true},
         {"GET", "bulk/jobs/{id}", {"rows"}, serve_job, true},

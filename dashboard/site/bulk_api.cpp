@@ -141,7 +141,8 @@ std::string serve_new_job(const ApiCall& call) {
                           .again = input.flag("again"),
                           .free_unmentioned = input.flag("free_unmentioned"),
                           .complete = input.flag("complete"),
-                          .explained = input.texts("explained", max_search_bytes)};
+                          .explained = input.texts("explained", max_search_bytes),
+                          .rows_repaired = input.flag("rows_repaired")};
     if (input.has("booking_delay"))
         request.booking_delay = parsed("booking_delay", bulk::parse_booking_delay(input.word("booking_delay")));
     if (input.has("records")) request.selection = bulk_selection_of(input);

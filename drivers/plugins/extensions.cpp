@@ -89,7 +89,8 @@ Resolution Extensions::ask(const Record& record, const std::string& key, const s
                                   .tenant = bytes_of(tenant),
                                   .fencing_token = record.version,
                                   .timeout_millis = std::max<std::int64_t>(left.count(), 1),
-                                  .request = host.request()};
+                                  .request = host.request(),
+                                  .provider_key = bytes_of(record.provider_key)};
     const nebis_certainty certainty = table_.resolve_outcome(state_, &host, &question);
     if (host.broken) return {};
     if (certainty == NEBIS_NOT_EXECUTED) return {Resolution::Kind::did_not_happen, {}};

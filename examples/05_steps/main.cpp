@@ -43,7 +43,7 @@ void ship_order(long order) {
 }
 
 std::string charge_card(long order, nebis::Execution& step) {
-    std::cout << "charging order " << order << " with a key of " << step.key().size() << " digits\n";
+    std::cout << "charging order " << order << " with a key of " << step.provider_key().size() << " digits\n";
     return "receipt " + std::to_string(order);
 }
 

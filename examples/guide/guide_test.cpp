@@ -260,7 +260,7 @@ struct AskTheBank : nebis::OutcomeResolver {
     explicit AskTheBank(const Bank& bank) : bank(bank) {}
 
     nebis::Resolution resolve(const nebis::Record& record, nebis::Deadline) override {
-        const std::optional<std::string> receipt = bank.find(record.trace_id);
+        const std::optional<std::string> receipt = bank.find(record.provider_key);
         if (!receipt) return {nebis::Resolution::Kind::dont_know, {}};  // the transfer may still arrive
         return {nebis::Resolution::Kind::happened, {200, {}, nebis::Codec<std::string>::encode(*receipt)}};
     }
@@ -277,11 +277,27 @@ TEST_F(Guide, asks_the_resolver_about_an_unknown_outcome) {
                                   .outcome_resolver = std::make_shared<AskTheBank>(bank)},
                                  nebis::args("order"), [&](long, nebis::Execution& execution) {
                                      execution.check();  // throws if this attempt has lost its lease
-                                     return bank.transfer(execution.trace_id());
+                                     return bank.transfer(execution.provider_key());
                                  });
     // [/ask]
     EXPECT_THROW(pay(7), nebis::OutcomeUnknown);
     EXPECT_EQ(pay(7), "receipt 1");
+    EXPECT_EQ(bank.transfers, 1);
+}
+
+TEST_F(Guide, asks_the_resolver_about_a_step) {
+    Bank bank;
+    const nebis::Policy policy{.operation = "checkout", .key = "#order", .steps = {"transfer"}};
+    // [step-resolver]
+    const auto ask_the_bank = std::make_shared<AskTheBank>(bank);
+    const auto transfer = engine.step(
+        policy, {.operation = "transfer", .on_unknown = nebis::OnUnknown::ask, .outcome_resolver = ask_the_bank},
+        [&](nebis::Execution& step) { return bank.transfer(step.provider_key()); });
+    // [/step-resolver]
+    auto checkout = engine.idempotent(policy, nebis::args("order"),
+                                      [&](long, nebis::Execution& request) { return transfer(request); });
+    EXPECT_ANY_THROW(checkout(7));
+    EXPECT_EQ(checkout(7), "receipt 1");
     EXPECT_EQ(bank.transfers, 1);
 }
 

@@ -8,6 +8,7 @@
 #include "base/ascii.hpp"
 #include "base/json_writer.hpp"
 #include "identify/upgrade.hpp"
+#include "runtime/context/own_rows.hpp"
 #include "runtime/engine/fleet_checks.hpp"
 #include "runtime/reporting/place_note.hpp"
 #include "runtime/reporting/questions.hpp"
@@ -102,7 +103,7 @@ public:
         AuditTrail trail(state.notes(), verb, action, record().operation);
         trail.entry.record_id = found.view.id;
         trail.entry.version = std::min<std::uint64_t>(action.seen_version, INT64_MAX);
-        trail.entry.detail = "the record was " + std::string(to_string(status));
+        trail.entry.detail = "the record was " + std::string(to_string(status)) + remark;
         if (auto started = trail.start(); !started) return std::move(started).error();
         const Result<Kind> kind = !as_seen ? Kind::stale : action.dry_run ? Kind::done : work(trail);
         if (!kind) return trail.fail(kind.error());
@@ -134,6 +135,7 @@ public:
     Fleet fleet;
     Located found;
     runtime::OperationNote operation;
+    std::string remark = {};  ///< for the audit entry
 };
 
 Result<Kind> kind_of(const Result<bool>& applied) {
@@ -219,7 +221,7 @@ Result<KeyRuleChange> accept_hiding_change(const runtime::NoteStore& notes, cons
 
 Result<ActionResult> Admin::settle(const Action& action, const Resolution& resolution) const {
     if (resolution.kind == Resolution::Kind::dont_know) return admin::invalid("an outcome is required");
-    const auto change = admin::Change::prepare(*state_, action);
+    auto change = admin::Change::prepare(*state_, action);
     if (!change) return change.error();
     if (resolution.kind == Resolution::Kind::did_not_happen && change->found.view.is_unfinished())
         return runtime::steps_would_run_again();
@@ -231,6 +233,11 @@ Result<ActionResult> Admin::settle(const Action& action, const Resolution& resol
     const auto outcome = admin::fit_to_program(*state_, change->operation, resolution);
     if (!outcome) return outcome.error();
     const RecordStatus status = change->record().status;
+    // An action on a record that has changed is reported as stale.
+    if (action.seen_version == change->record().version && (!is_final(status) || action.seen_status == status))
+        if (auto rows = runtime::check_rows(change->found.view.rows_missing, resolution); !rows)
+            return std::move(rows).error();
+    change->remark = admin::repaired_rows_detail(change->found.view, resolution);
     if (change->found.view.parent && is_final(status) && action.seen_status == status)
         return admin::settle_step_again(*change, *outcome);
     if (change->found.view.has_server_error() && action.seen_status == status)

@@ -4,6 +4,7 @@
 #include "base/ascii.hpp"
 #include "nebis/configuration.hpp"
 #include "payload/spill_files.hpp"
+#include "runtime/context/own_rows.hpp"
 #include "runtime/maintenance/ended_leases.hpp"
 #include "runtime/maintenance/record_actions.hpp"
 #include "runtime/reporting/record_notes.hpp"
@@ -113,7 +114,18 @@ RecordView Fleet::view(Record record, const Table& table, bool archived) const {
     }
     if (abandoned)
         view.cause = {.kind = "lost-owner", .request_id = view.request_id, .method = view.method, .path = view.path};
+    view.rows_missing = may_lack_rows(view);
     return view;
+}
+
+bool Fleet::may_lack_rows(const RecordView& view) const {
+    const auto operation = operations.find(view.record.operation);
+    const RecordStatus status = view.record.status;
+    const bool is_failed_step = view.parent && (status == RecordStatus::fail || status == RecordStatus::rejected);
+    const bool may_be_settled =
+        view.awaits_outcome || view.is_unfinished() || view.has_server_error() || is_failed_step;
+    return may_be_settled && operation != operations.end() &&
+           runtime::may_lack_rows(operation->second.has_own_rows, view.record);
 }
 
 std::string Fleet::stored_name(std::string_view operation, const config::Settings& settings) const {
@@ -176,6 +188,7 @@ Result<admin::Fleet> Admin::State::survey() {
         note = runtime::OperationNote::of(settings, operation->settings, operation->warnings);
         if (operation->answers_questions()) note.info.has_resolver = true;
         note.values = operation->values.form();
+        note.has_own_rows = operation->has_own_rows;
     }
     for (const auto& [name, note] : fleet.operations) add_tables(note);
 

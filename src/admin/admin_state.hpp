@@ -33,6 +33,8 @@ struct Fleet {
     bool has_steps(std::string_view operation) const;
     /// Builds the view of an opened record, without its cause.
     RecordView view(Record record, const Table& table, bool archived) const;
+    /// Decides `RecordView::rows_missing`.
+    bool may_lack_rows(const RecordView& view) const;
     /// Adds the configured service to the name of an operation that is known only with it.
     std::string stored_name(std::string_view operation, const config::Settings& settings) const;
 };

@@ -3,6 +3,8 @@
 #include "identify/senders/field_marks.hpp"
 #include "nebis/engine.hpp"
 #include "payload/record_details.hpp"
+#include "runtime/attempt/provider_key.hpp"
+#include "runtime/context/own_rows.hpp"
 #include "runtime/context/previous_key.hpp"
 #include "runtime/engine/core.hpp"
 #include "runtime/maintenance/record_actions.hpp"
@@ -70,7 +72,10 @@ Result<std::optional<Record>> Engine::inspect(const Operation& operation, const 
     const auto target = target_of(*core_, operation, request);
     if (!target) return target.error();
     auto found = runtime::find_record(*target->store, target->trace_id);
-    if (found && *found) payload::take_details(**found);
+    if (found && *found) {
+        const payload::RecordDetails details = payload::take_details(**found);
+        (*found)->provider_key = runtime::provider_key_of(**found, details);
+    }
     return found;
 }
 
@@ -90,6 +95,9 @@ Result<bool> Engine::settle(const Operation& operation, const Request& request, 
     const auto seen = runtime::find_record(*target->store, target->trace_id);
     if (!seen) return seen.error();
     if (!*seen || seen_version.value_or((*seen)->version) != (*seen)->version) return false;
+    const bool rows_missing =
+        (*seen)->status == RecordStatus::unknown && runtime::may_lack_rows(operation.state()->has_own_rows, **seen);
+    if (auto rows = runtime::check_rows(rows_missing, resolution); !rows) return std::move(rows).error();
     auto settled = runtime::settle_record(*target, **seen, resolution, reason);
     if (settled && *settled)
         audit_if_possible(*core_, *target, runtime::audit_action(resolution.kind), (*seen)->version, reason);

@@ -169,6 +169,8 @@ std::string to_json(const RecordView& view, bool bodies) {
     const Record& record = view.record;
     JsonObject fields;
     for (const Header& field : view.fields) fields.text(field.name, field.value);
+    // Details that cannot be read may name another key, and a gateway sends none.
+    const bool has_provider_key = !record.provider_key.empty() && view.bodies_error.empty() && view.forwarded.empty();
     const std::string receipt(identify::forwarded_value(view.forwarded, identify::forwarded_receipt));
     return JsonObject()
         .text("id", view.id)
@@ -201,6 +203,8 @@ std::string to_json(const RecordView& view, bool bodies) {
         .flag("awaits_outcome", view.awaits_outcome)
         .flag("has_server_error", view.has_server_error())
         .flag("correctable", view.correctable)
+        .flag("rows_missing", view.rows_missing)
+        .raw("provider_key", text_or_null(has_provider_key, record.provider_key))
         .raw("progress", progress_json(view.progress))
         .raw("parent", parent_json(view.parent))
         .raw("standing", standing_json(view))

@@ -95,6 +95,7 @@ Result<std::optional<RecordView>> view_if_selected(const Fleet& fleet, const pay
     if (statuses == Statuses::wanted || filter.reads_response()) {
         const auto added = add_status(sealer, listed, std::move(response), view);
         if (auto noted = note_failure(added, filter.reads_response(), view); !noted) return std::move(noted).error();
+        view.rows_missing = fleet.may_lack_rows(view);
     }
     if (statuses == Statuses::wanted && view.is_unfinished())
         if (auto noted = note_failure(add_journal(fleet, sealer, listed, view), false, view); !noted)

@@ -185,6 +185,7 @@ RecordDetails read_details(const Record& record) {
                                             {"caller", &details.caller},
                                             {"key", &details.key},
                                             {"marks", &details.marks},
+                                            {"provider", &details.provider_key},
                                             {"run", &details.steps.run},
                                             {"parent", &details.parent.trace_id},
                                             {"parent-run", &details.parent.run},

@@ -66,6 +66,7 @@ struct RecordDetails {
     std::vector<Header> fields;
     std::string marks;          ///< of a gateway's request; see identify/senders/field_marks.hpp
     bool marks_writes = false;  ///< `writes=marked`; see runtime/attempt/write_marks.hpp
+    std::string provider_key;   ///< `provider=`; see runtime/attempt/provider_key.hpp
     StoredSteps steps;
     StoredParent parent;
     StoredStanding standing;

@@ -7,6 +7,7 @@
 //     card-down   charge is not executed, and transfer is its fallback
 //     transfer    transfer replaces charge
 //     declined    undoes only the reservation of the tea, and returns a 402
+//     own-rows    runs the operation book instead, which has rows and no steps, and prints its key for a provider
 //     serve       sends no request, and runs until its input ends
 #include "../c_api/program.hpp"
 
@@ -91,8 +92,24 @@ struct Checkout {
         return checkout;
     }
 
+    nebis_operation* register_booking() const {
+        nebis_operation* const booking = operation("book", {"own-key=order"});
+        must(nebis_declare_traits(booking, NEBIS_OWN_ROWS));
+        return booking;
+    }
+
+    void book(const Call& call) const {
+        char* key = nullptr;
+        must(nebis_provider_key(call.get(), &key));
+        std::cout << key << '\n' << std::flush;
+        nebis_free(key);
+        pass("in book");
+        finish(call, result("the bank did not reply", NEBIS_UNKNOWN));
+    }
+
     void run(std::string_view order, std::string_view caller) {
-        nebis_operation* const checkout = register_all();
+        const bool books = variant == "own-rows";
+        nebis_operation* const checkout = books ? register_booking() : register_all();
         if (variant == "serve") {
             std::cin.get();
             return;
@@ -103,6 +120,7 @@ struct Checkout {
         request.fields = &field;
         request.field_count = 1;
         const Call call = begin(checkout, request);
+        if (runs(call) && books) book(call);
         if (runs(call)) handle(call);
         std::cout << '=' << (answer(call).problem.size > 0 ? text(answer(call).problem) : "done") << '\n';
     }

@@ -43,6 +43,12 @@ class Checkouts:
         """Ends a request with a 402 after it has undone only one of its effects."""
         self.assertEqual(self.check_out(config, order, variant="declined"), ([*EFFECTS, "release-tea"], "done"))
 
+    def book_without_rows(self, config: str, order: str) -> str:
+        """Kills a request that has rows of its own after it has paid. Returns the key that it sent to the provider."""
+        [key], _ = self.check_out(config, order, "in book", variant="own-rows")
+        self.assertEqual(self.check_out(config, order, variant="own-rows"), ([], "outcome-unknown"))
+        return key
+
     def serve_shop(self, config: str) -> subprocess.Popen[str]:
         """Starts an instance that only does background work. `communicate` ends it, and returns its effects."""
         return self.spawn([CHECKOUT, config, "", "", "", "serve"], text=True, stdin=subprocess.PIPE,

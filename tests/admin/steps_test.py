@@ -206,6 +206,27 @@ class Steps(StepsTest):
         self.assertEqual(shop.communicate(timeout=60)[0].split(), ["points", "points"])
         self.assertEqual(self.records(config, "--unfinished"), [])
 
+    def test_a_success_needs_the_word_that_its_rows_are_repaired(self) -> None:
+        config = self.write_shop("shop.yaml", SQLITE)
+        with ThreadPoolExecutor(3) as pool:
+            keys = list(pool.map(lambda order: self.book_without_rows(config, order), ("SO-1", "SO-2", "SO-3")))
+        first, second, third = sorted(self.records(config, "--unsettled"), key=lambda record: record["key"])
+        self.assertEqual([(one["provider_key"], one["rows_missing"]) for one in (first, second, third)],
+                         [(key, True) for key in keys])
+        settle = ("records", "settle", "--reason", "checked", "--config", config)
+        self.nebis(*settle, first["id"], "--happened", "--yes", code=2, error="a success without its rows")
+        self.nebis(*settle, first["id"], "--happened", "--rows-repaired", "--yes")
+        self.nebis(*settle, second["id"], "--refused", "--yes")
+
+        many = (*settle, "--operation", "book", "--happened", "--body", "paid")
+        plan = self.nebis(*many, "--dry-run", code=4)["plan"]
+        self.assertEqual((plan["count"], [row["code"] for row in plan["rows"]]), (0, ["rows-missing"]))
+        self.assertEqual(self.nebis(*many, "--rows-repaired", "--confirm", "1")["summary"]["done"], 1)
+        self.assertEqual(self.check_out(config, "SO-3", variant="own-rows"), ([], "done"))
+        confirmed = [entry["record_id"] for entry in self.nebis("records", "audit", "--config", config)
+                     if "rows confirmed" in entry["detail"]]
+        self.assertEqual(confirmed, [third["id"], first["id"]])
+
 
 if __name__ == "__main__":
     main()

@@ -32,8 +32,8 @@ public:
         for (const auto finding : {Resolution::Kind::did_not_happen, Resolution::Kind::happened}) {
             EXPECT_TRUE(run(service, times_out).handler_ran) << name;
             EXPECT_EQ(run(service).outcome, Outcome::outcome_unknown) << name;
-            EXPECT_TRUE(
-                service.engine.settle(service.operation, request(), {finding, {201, {}, "paid"}}, "a test").value());
+            const Resolution settled{.kind = finding, .response = {201, {}, "paid"}, .rows_repaired = true};
+            EXPECT_TRUE(service.engine.settle(service.operation, request(), settled, "a test").value());
         }
         EXPECT_EQ(run(service).response.body, "paid") << name;
     }

@@ -21,6 +21,8 @@ void add_settle_flags(CLI::App& command, ActionFlags& flags) {
     command.add_flag("--did-not-happen", flags.did_not_happen, "The next retry runs again")
         ->excludes(happened)
         ->excludes(refused);
+    command.add_flag("--rows-repaired", flags.rows_repaired,
+                     "You have written the rows of a transaction that may have rolled back");
     command.add_option("--outcome-column", flags.outcome_column,
                        "The column with each row's outcome (default: outcome)");
     command.add_option("--map", flags.meanings, "Its values, as in PAID=happened or PENDING=skip; repeatable")
@@ -74,6 +76,8 @@ Result<void> check_action_flags(bulk::Verb verb, const ActionFlags& flags) {
     const bool one_outcome = flags.happened || flags.refused || flags.did_not_happen;
     if (verb == bulk::Verb::settle && !one_outcome && !flags.from)
         return bad_action_flags("an outcome is required", "pass --happened, --refused or --did-not-happen");
+    if (flags.rows_repaired && (flags.refused || flags.did_not_happen))
+        return bad_action_flags("--rows-repaired needs --happened or an outcome column");
     if (flags.did_not_happen && flags.response.any()) return bad_action_flags("--did-not-happen takes no response");
     if (one_outcome && !flags.refused && !flags.exception_type.empty())
         return bad_action_flags("--exception-type needs --refused or an outcome column");
@@ -174,7 +178,8 @@ Result<bulk::Request> request_of(bulk::Verb verb, const ActionFlags& flags) {
                           .again = flags.again,
                           .free_unmentioned = flags.free_unmentioned,
                           .complete = flags.complete,
-                          .explained = flags.explained};
+                          .explained = flags.explained,
+                          .rows_repaired = flags.rows_repaired};
     if (flags.booking_delay) {
         const auto delay = bulk::parse_booking_delay(*flags.booking_delay);
         if (!delay) return delay.error();

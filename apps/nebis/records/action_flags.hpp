@@ -30,7 +30,7 @@ struct ActionFlags : OperatorFlags {
     std::optional<std::string> booking_delay;
     ResponseFlags response, refusal;
     std::optional<std::size_t> confirm, confirm_free;
-    bool happened = false, refused = false, did_not_happen = false;
+    bool happened = false, refused = false, did_not_happen = false, rows_repaired = false;
     bool all = false, again = false, yes = false, dry_run = false, free_unmentioned = false, complete = false;
 
     /// False if standard input is no terminal, or has been read as a file.

@@ -119,7 +119,9 @@ ExitCode act(const Admin& admin, RecordAction verb, const bulk::Selected& seen, 
             return report_stale(admin, action, *result, purging, verb == RecordAction::settle && view->correctable);
         case ActionResult::Kind::undecided:
             print_note(view->progress ? "nebis: the callback has left the request unfinished"
-                                      : "nebis: the resolver does not know the outcome");
+                       : view->rows_missing
+                           ? "nebis: the resolver does not know the outcome, or has not confirmed the rows"
+                           : "nebis: the resolver does not know the outcome");
             return ExitCode::refused;
         case ActionResult::Kind::queued:
             print_note(view->progress
@@ -145,7 +147,8 @@ Result<Resolution> resolution_of(const bulk::ResponseTemplate& given, const Acti
     if (!given.status.empty() && !CLI::detail::lexical_cast(given.status, status.emplace())) status = 0;
     auto response = settled_response(status, given.body, given.headers);
     if (!response) return std::move(response).error();
-    return Resolution{flags.refused ? Resolution::Kind::refused : Resolution::Kind::happened, *std::move(response)};
+    return Resolution{flags.refused ? Resolution::Kind::refused : Resolution::Kind::happened, *std::move(response),
+                      flags.rows_repaired};
 }
 
 std::string consequence_for_step(const RecordView& step, const ActionFlags& flags) {

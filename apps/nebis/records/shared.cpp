@@ -187,10 +187,12 @@ std::vector<Row> record_rows(const RecordView& view) {
         add(open ? "why" : view.progress ? "was stopped" : "was unknown", cause->summary());
         add("detail", cause->detail);
     }
+    if (view.rows_missing) add("rows", "its own transaction has rolled back, or may have; see --rows-repaired");
     add("request", view.method.empty() ? view.path : view.method + " " + view.path);
     add("request id", view.request_id);
     for (const Header& field : view.fields) rows.push_back({"field " + field.name, field.value});
     add("key", view.key.empty() ? "(only its digest is stored)" : view.key);
+    if (!view.parent && view.bodies_error.empty() && view.forwarded.empty()) add("provider key", record.provider_key);
     add("caller", view.caller == "-" ? "" : view.caller);
     add("tenant", view.tenant);
     add("version", std::to_string(record.version));

@@ -88,6 +88,7 @@ namespace {
 void ask_java(JNIEnv* env, const JavaResolver& resolver, const nebis_question& question, nebis_resolution* resolution) {
     Writer out;
     out.bytes(question.key).bytes(question.principal).bytes(question.tenant).number(question.timeout_millis);
+    out.bytes(question.provider_key);
     const nebis_request* retry = question.request;
     out.response(retry == nullptr ? nebis_response{} : nebis_response{0, retry->headers, retry->header_count, {}});
     jbyteArray packed = out.array(env);
@@ -383,6 +384,10 @@ JNIEXPORT jbyteArray Java_io_nebis_jni_Native_requestId(JNIEnv* env, jclass, jlo
         const nebis_attempt* attempt = nebis_get_attempt(as_call(call));
         return Writer().bytes(attempt == nullptr ? nebis_bytes{} : attempt->request_id).array(env);
     });
+}
+
+JNIEXPORT jbyteArray Java_io_nebis_jni_Native_providerKey(JNIEnv* env, jclass, jlong call) {
+    return returned_text(env, [&](char** text) { return nebis_provider_key(as_call(call), text); });
 }
 
 JNIEXPORT jboolean Java_io_nebis_jni_Native_holdsLease(JNIEnv*, jclass, jlong call) {

@@ -104,6 +104,12 @@ JNIEXPORT void Java_io_nebis_jni_Native_checkRenamed(JNIEnv* env, jclass, jlong 
     });
 }
 
+JNIEXPORT void Java_io_nebis_jni_Native_declareTraits(JNIEnv* env, jclass, jlong operation, jint traits) {
+    guarded(env, [&] {
+        check(env, nebis_declare_traits(from_handle<nebis_operation>(operation), static_cast<std::uint64_t>(traits)));
+    });
+}
+
 }  // extern "C"
 // NOLINTEND(readability-identifier-naming)
 

@@ -16,10 +16,13 @@ import {
   ReasonField,
   type ResponseDraft,
   ResponseFields,
+  RowsField,
   takesResponse,
 } from "./Fields";
 import { RecordSummary } from "./RecordSummary";
 import { StaleReport } from "./StaleReport";
+
+const needsRows = (action: Action, record: StoredRecord) => action === "happened" && record.rows_missing;
 
 function send(action: Action, record: StoredRecord, reason: string, draft: ResponseDraft): Promise<ActionResult> {
   const path = `records/${record.id}`;
@@ -35,7 +38,9 @@ function send(action: Action, record: StoredRecord, reason: string, draft: Respo
     exception_type: (action === "refused" && draft.exceptionType.trim()) || undefined,
   };
   const corrects = record.has_server_error || isCorrectable(record) ? record.status : undefined;
-  return post(`${path}/settle`, { ...common, outcome: action, corrects, ...response });
+  // The form cannot be sent before the operator has confirmed the rows.
+  const rows_repaired = needsRows(action, record) || undefined;
+  return post(`${path}/settle`, { ...common, outcome: action, corrects, rows_repaired, ...response });
 }
 
 const isOutcome = (action: Action): action is Outcome => outcomes.some((outcome) => outcome === action);
@@ -51,6 +56,7 @@ function consequence(action: Action, { parent, progress }: StoredRecord): string
 function describe(action: Action, record: StoredRecord, { result, cached_for_millis }: ActionResult): string {
   if (record.progress && action === "ask" && result !== "queued") return t.steps.asked[result];
   if (record.parent && isOutcome(action)) return t.steps.settled;
+  if (result === "undecided" && record.rows_missing) return t.actions.rows.undecided;
   if (result !== "done") return t.actions[result];
   const cached = cached_for_millis > 0 ? ` ${t.actions.cached(duration(cached_for_millis))}` : "";
   return t.actions.done[action] + cached;
@@ -130,6 +136,7 @@ export function ActionDialog({ initial, record, onClose }: ActionDialogProps) {
             !record.progress?.unfinished &&
             t.actions.stillRunning}
         </Notice>
+        {needsRows(action, record) && <RowsField />}
         {takesResponse(action) && (
           <ResponseFields
             value={response}

@@ -1,4 +1,5 @@
 import { type Action, outcomes } from "../api/types";
+import { Notice } from "../components/States";
 import { t } from "../i18n";
 
 export const takesResponse = (action: Action) => action === "happened" || action === "refused";
@@ -99,8 +100,22 @@ export function ResponseFields({ value, refusal, template, step, onChange }: Res
           {!refusal && !step && !value.status && !value.body && t.actions.noResponse}
           {!refusal && !template && isBrokenJson(value.body) && t.actions.notJson}
         </small>
+        {!refusal && !step && <small>{t.actions.methodValue}</small>}
       </label>
     </div>
+  );
+}
+
+/** A success needs the operator's word for rows that a rollback may have undone. */
+export function RowsField() {
+  return (
+    <Notice tone="warning" title={t.actions.rows.title}>
+      {t.actions.rows.why}
+      <label class="confirmation">
+        <input type="checkbox" name="rowsRepaired" required />
+        {t.actions.rows.confirm}
+      </label>
+    </Notice>
   );
 }
 

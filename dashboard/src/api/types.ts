@@ -108,6 +108,9 @@ export interface StoredRecord {
   awaits_outcome: boolean;
   has_server_error: boolean;
   correctable: boolean;
+  /** The method's own transaction has rolled back, or may have. */
+  rows_missing: boolean;
+  provider_key: string | null;
   /** Set for a request with steps. */
   progress: Progress | null;
   /** Set for a step. */

@@ -122,6 +122,11 @@ export function Preview({ job, plan, busy, options, onApply, onReplan, onBack, c
           {t.bulk.again}
         </button>
       )}
+      {onReplan && plan.rows.some(({ code }) => code === "rows-missing") && (
+        <button type="button" disabled={busy} onClick={() => onReplan({ rows_repaired: true })}>
+          {t.bulk.rowsRepaired}
+        </button>
+      )}
       {total > 0 && (
         <>
           {risky && <Notice tone="warning">{verb === "purge" ? t.bulk.purgeRisk : t.bulk.retryRisk}</Notice>}

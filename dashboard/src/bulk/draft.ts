@@ -42,6 +42,8 @@ export interface Draft {
 export interface PlanOptions {
   /** Includes the records that an operator has handled before. */
   again?: boolean;
+  /** Includes the records whose own transaction may have rolled back. */
+  rows_repaired?: boolean;
   free_unmentioned?: boolean;
   complete?: boolean;
   booking_delay?: string;

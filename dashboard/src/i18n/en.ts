@@ -88,6 +88,7 @@ export const en = {
     requestHash: "Request hash",
     outcomeRef: "Transaction",
     requestId: "Request id",
+    providerKey: "Key for a provider",
     request: "Request",
     businessFields: "Business fields",
     exception: "Exception",
@@ -459,6 +460,14 @@ export const en = {
     guessed: "guessed from the body",
     body: "Response body",
     message: "Message for the client",
+    methodValue:
+      "For a protected method, a retry gets the body as the method’s return value, which may differ from the response that clients see. If you do not know the whole value, leave it empty.",
+    rows: {
+      title: "Its rows may be missing",
+      why: "The method’s own transaction has rolled back, or may have. A retry will get a success, but will not write those rows.",
+      confirm: "The rows are there: I have checked or repaired them.",
+      undecided: "The resolver does not know, or has not confirmed the rows. The record is unchanged.",
+    },
     noResponse: "Without a status and a body, a retry learns only that the request is done.",
     notJson: "This looks like JSON, but is not valid JSON. It will be stored as typed.",
     reason: "Reason",
@@ -543,8 +552,10 @@ export const en = {
     ],
     otherUnit: (factor: string) => `The amounts agree if those of the records are multiplied by ${factor}.`,
     useUnit: "Compare them that way",
-    /** Texts for the codes of rows. English uses the server's messages. */
-    codes: {} as Record<string, string>,
+    /** Texts for the codes of rows. English uses the server's messages, unless they name a flag. */
+    codes: {
+      "rows-missing": "The method’s own transaction has rolled back, or may have. Repair its rows, and confirm that.",
+    } as Record<string, string>,
     unreadable: "The file cannot be read. Close it in other programs, and choose it again.",
     verbs: { settle: "Settle", ask: "Ask again", purge: "Purge" },
     titles: { settle: "Settle records", ask: "Ask the resolver again", purge: "Purge records" },
@@ -592,6 +603,7 @@ export const en = {
     downloadPlan: "Download the plan",
     downloadProblems: "Download these rows",
     again: "Include the records handled before",
+    rowsRepaired: "Their rows are repaired: include them",
     purgeRisk:
       "These records and their stored responses are deleted for good. The next request with one of their keys runs as a new one, so its effect may happen twice.",
     openRisk: "Your selection includes unknown or running requests, which may have taken effect. Settle them instead.",

@@ -49,6 +49,7 @@ export const zhPhrases: [RegExp, string][] = [
   [/^the record was FAIL/, "记录原为“失败”"],
   [/^the record was REJECTED/, "记录原为“已拒绝”"],
   [/^the record was MARKED/, "记录原为“已标记”"],
+  [/ \(rows confirmed as repaired\)/, "（已确认业务数据补齐）"],
   [/ with the stored error (\d+)/, "，保存的错误为 $1"],
   [/; line (\d+) of a file$/, "；文件第 $1 行"],
   [/; not mentioned in a file$/, "；文件中未提及"],

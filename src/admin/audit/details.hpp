@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "nebis/admin_store.hpp"
+#include "nebis/admin.hpp"
 #include "runtime/reporting/note_store.hpp"
 
 #include <string>
@@ -14,6 +14,11 @@ namespace nebis::admin {
 /// Is appended to the detail of a correction.
 inline std::string corrected_outcome_detail(Resolution::Kind kind) {
     return "; settled as " + std::string(runtime::audit_action(kind));
+}
+
+/// Empty unless the settlement rests on the operator's word about the rows.
+inline std::string repaired_rows_detail(const RecordView& view, const Resolution& resolution) {
+    return view.rows_missing && resolution.kind == Resolution::Kind::happened ? " (rows confirmed as repaired)" : "";
 }
 
 inline std::string resolver_answer_detail(std::string_view answer) {

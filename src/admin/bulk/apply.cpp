@@ -86,6 +86,7 @@ private:
         entry.detail = "the record was " + std::string(nebis::to_string(record.status));
         if (summary_.verb == Verb::settle && step.view.has_server_error())
             entry.detail += admin::replaced_error_detail(step.view);
+        entry.detail += admin::repaired_rows_detail(step.view, step.resolution);
         if (step.row.line > 0) entry.detail += "; line " + std::to_string(step.row.line) + " of a file";
         if (step.unmentioned) entry.detail += "; not mentioned in a file";
         telemetry::audit_id::put_in_action(entry.id, action_id_, entries_.size());

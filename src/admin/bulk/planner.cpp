@@ -7,6 +7,7 @@
 #include "admin/sheets/cells.hpp"
 #include "admin/step_records.hpp"
 #include "base/digest.hpp"
+#include "runtime/context/own_rows.hpp"
 
 #include <algorithm>
 #include <tuple>
@@ -149,7 +150,8 @@ Result<Resolution> Planner::resolve(const RecordView& view, Outcome outcome, con
     if (auto fits = admin::check_response(state_, operation(view), *table_of(fleet_, view), *response); !fits)
         return std::move(fits).error();
     Resolution resolution{outcome == Outcome::happened ? Resolution::Kind::happened : Resolution::Kind::refused,
-                          *std::move(response)};
+                          *std::move(response), request.rows_repaired};
+    if (auto rows = runtime::check_rows(view.rows_missing, resolution); !rows) return std::move(rows).error();
     if (auto given = admin::check_step_value(view, resolution); !given) return std::move(given).error();
     return admin::fit_to_program(state_, operation(view), std::move(resolution));
 }
@@ -171,7 +173,8 @@ Result<void> Planner::consider(Row row, const RecordView& view, Outcome outcome,
     const auto earlier = steps_.find(view.id);
     if (!resolution) {
         dispute(view, row.line);
-        plan.rows.push_back(as_problem(row, "bad-response", resolution.error().text()));
+        const bool lacks_rows = resolution.error().code() == "rows-missing";
+        plan.rows.push_back(as_problem(row, lacks_rows ? "rows-missing" : "bad-response", resolution.error().text()));
     } else if (earlier == steps_.end()) {
         response_bytes_ += bytes_of(*resolution).size();
         if (response_bytes_ > max_planned_response_bytes)

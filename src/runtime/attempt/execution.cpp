@@ -4,6 +4,8 @@
 #include "base/digest.hpp"
 #include "nebis/error.hpp"
 #include "runtime/attempt/execution_state.hpp"
+#include "runtime/attempt/provider_key.hpp"
+#include "runtime/attempt/step_run.hpp"
 
 #include <new>
 
@@ -34,6 +36,22 @@ std::stop_token Execution::stop_token() const noexcept {
     }
 }
 bool Execution::holds_lease() const noexcept { return state_->holds_lease(); }
+
+std::string Execution::provider_key() const {
+    const runtime::ExecutionState& state = *state_;
+    if (state.is_step) return state.key;
+    if (state.steps) return runtime::make_provider_key(state.trace_id, state.steps->stored().run);
+    if (state.lacks_provider_key)
+        throw IdempotentException(
+            Error(ErrorKind::misconfigured,
+                  "operation '" + *state.operation +
+                      "' has no key for a provider, because it commits with its record and its key is its content",
+                  {}, "call the provider in a step, or give the request a key from a header or an expression")
+                .with_code("provider-key"));
+    if (!state.claimed_provider_key.empty()) return state.claimed_provider_key;
+    return runtime::derived_provider_key(state.trace_id, state.owner,
+                                         state.claimed_attempts.load(std::memory_order_acquire));
+}
 
 std::string Execution::owner() const { return base::to_hex(state_->owner.bytes); }
 

@@ -41,6 +41,11 @@ struct ExecutionState {
     std::atomic<std::uint64_t> version{0};  ///< set by the runner in `claim: inside`, once the record is inserted
     std::atomic<std::uint32_t> attempt{1};
 
+    // See provider_key.hpp.
+    std::atomic<std::uint32_t> claimed_attempts{1};  ///< as in the record, also if the claim's reply was lost
+    std::string claimed_provider_key;                ///< empty unless the claim names it
+    bool is_step = false, lacks_provider_key = false;
+
     /// The end of the lease minus the safety margin. The maximum value means that there is no lease (`claim: inside`,
     /// unprotected).
     std::atomic<Clock::rep> lease_end{std::numeric_limits<Clock::rep>::max()};

@@ -190,6 +190,7 @@ BeginRequest Call::begin_request(const Action& action) {
     request.request_snapshot = snapshot_.for_claim(*ctx_.operation, ctx_.request, ctx_.execution, request.request_hash,
                                                    resume_.carried_journal());
     resume_.complete(request);
+    provider_key_.complete(request);
     return request;
 }
 
@@ -231,6 +232,7 @@ Call::Next Call::begun(Result<BeginOutcome> outcome) {
     if (outcome->kind == BeginOutcome::Kind::unknown && outcome->record &&
         resume_.is_unfinished(*outcome->record, outcome->now))
         return resume_request(*std::move(outcome));
+    if (provider_key_.prepare_take_over(*outcome)) return begin(action_);
     // With `claim: inside` a begin only finds out what became of an ambiguous commit.
     if (!ctx_.rules().claim_inside && correction_.applies_to(*outcome)) return correct();
     const protocol::Millis recovery = recoverable_at(*outcome);
@@ -293,6 +295,7 @@ void Call::apply_begin(Event& event, BeginOutcome& outcome) {
     }
     if (outcome.kind == Kind::acquired || event.ours) {
         resume_.claimed(outcome.attempts);
+        provider_key_.claimed(outcome.attempts);
         step_.claimed(outcome.kind == Kind::acquired ? outcome.took_over : outcome.attempts != 1);
     }
     if (outcome.kind == Kind::acquired)
@@ -347,6 +350,7 @@ Call::Next Call::corrected() {
         return atomic_ended(std::move(report));
     }
     if (auto error = hash_.reset()) return correction_failed(*std::move(error));
+    provider_key_.renew();
     return inside ? run_atomic(action_) : begin(action_);
 }
 
@@ -393,6 +397,7 @@ protocol::Event Call::found(Result<FindOutcome> outcome) {
             if (!machine_.answered()) ctx_.store().begin_worked();
             quota_.settle(outcome->record->attempts == 1);
             resume_.claimed(outcome->record->attempts);
+            provider_key_.claimed(outcome->record->attempts);
             step_.claimed(outcome->record->attempts != 1);
         }
         answers_.set_record(*std::move(outcome->record), outcome->now);
@@ -461,6 +466,7 @@ Call::Next Call::finish(const Action& action) {
         request.outcome_ref = store_mark();
     resume_.complete(request, result_.handler_ran());
     step_.complete(request);
+    provider_key_.complete(request);
     if (stores_response(action)) request.response = &result_.stored();
     if (note) {
         request.from_unknown = false;

@@ -157,6 +157,7 @@ void Call::adopt(Admission admission) {
     if (ctx_.execution.steps)
         runner_.set_commit(std::make_unique<CommitPart>(ctx_, result_, answers_, flight_, resume_));
     step_.adopt(admission.step_id);
+    provider_key_.adopt(identity.source);
     must_prepare_steps_ = step_.is_step() || ctx_.execution.steps;
     ctx_.execution.marks_writes = can_mark_writes();
     snapshot_.set_fields(std::move(admission.fields));

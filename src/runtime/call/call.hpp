@@ -10,6 +10,7 @@
 #include "runtime/call/parts/commit_part.hpp"
 #include "runtime/call/parts/correction.hpp"
 #include "runtime/call/parts/handler_runner.hpp"
+#include "runtime/call/parts/provider_key_part.hpp"
 #include "runtime/call/parts/request_snapshot.hpp"
 #include "runtime/call/parts/resume_part.hpp"
 #include "runtime/call/parts/step_part.hpp"
@@ -264,6 +265,7 @@ private:
     UnprotectedMachine unprotected_{ctx_, observer_};
     ResumePart resume_{ctx_};
     StepPart step_{ctx_, answers_};
+    ProviderKeyPart provider_key_{ctx_};
     Waiter waiter_;
 
     std::vector<PreviousKey> previous_keys_;  ///< until they are reserved

@@ -322,6 +322,8 @@ std::optional<Error> OperationRegistry::note_bound_handler(OperationState& bound
     if (const auto request = find(bound.settings.parent); request && request->is_bound && nests(*request, bound))
         return refuse(bound);
     bound.is_bound = true;
+    // Its rows commit with its result, so a record without one has none.
+    if (!bound.has_own_rows.exchange(true)) bound.note_is_outdated = true;
     return std::nullopt;
 }
 

@@ -88,6 +88,7 @@ Note OperationNote::write() const {
         .number("max_response_bytes", max_response_bytes)
         .flag("sealed", sealed);
     if (values != ValueForm::any) json.text("values", values == ValueForm::json ? "json" : "none");
+    if (has_own_rows) json.flag("own_rows", true);
     if (unknown_retention) json.number("unknown_retention", unknown_retention->count());
     if (!info.steps.empty()) json.array("steps", info.steps, base::json_string);
     if (!old_keys.keys_digest.empty())
@@ -119,6 +120,7 @@ OperationNote OperationNote::read(const Note& note) {
     read.max_response_bytes = note_json::count(json, "max_response_bytes");
     const std::string form = note_json::text(json, "values");
     read.values = form == "json" ? ValueForm::json : form == "none" ? ValueForm::none : ValueForm::any;
+    read.has_own_rows = note_json::flag(json, "own_rows");
     read.sealed = note_json::flag(json, "sealed");
     read.old_keys = {note_json::text(json, "keys"), millis("old_keys_before").count(),
                      note_json::flag(json, "old_keys_ended"), note_json::flag(json, "content_keys")};

@@ -28,6 +28,7 @@ struct OperationNote {
     std::size_t max_response_bytes = 0;
     bool sealed = false;
     ValueForm values = ValueForm::any;
+    bool has_own_rows = false;
     std::optional<std::chrono::milliseconds> unknown_retention = {};
     OldKeyPeriod old_keys = {};
 };

@@ -7,6 +7,7 @@
 #include "payload/response_size.hpp"
 #include "runtime/attempt/coordinator.hpp"
 #include "runtime/backend/parallel.hpp"
+#include "runtime/context/own_rows.hpp"
 #include "runtime/maintenance/abandoned_requests.hpp"
 #include "runtime/maintenance/record_actions.hpp"
 #include "runtime/reporting/json_fields.hpp"
@@ -65,7 +66,8 @@ Result<std::string> answer_question(EngineContext& engine, const NoteStore& note
     if (reserved->kind != RenewOutcome::Kind::renewed) return std::string();
 
     Resolution resolution = call_resolver(operation.settings, *view, deadline);
-    if (resolution.kind == Resolution::Kind::dont_know) return std::string("undecided");
+    if (resolution.kind == Resolution::Kind::dont_know || !accepts_finding(engine, operation, record, resolution))
+        return std::string("undecided");
     if (!payload::fits_setting(resolution.response, operation.settings.max_response_bytes) ||
         !payload::fits_store(resolution.response, target.store->response_limit()))
         resolution.response = {resolution.response.status, {}, {}, true};

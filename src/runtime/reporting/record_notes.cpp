@@ -13,6 +13,7 @@
 #include "payload/standing_entry.hpp"
 #include "payload/step_journal.hpp"
 #include "payload/step_marks.hpp"
+#include "runtime/attempt/provider_key.hpp"
 #include "runtime/reporting/json_fields.hpp"
 #include "telemetry/log.hpp"
 
@@ -96,6 +97,7 @@ RecordView view_of(Record record, ViewFor reader) {
     payload::StepJournal journal =
         has_journal ? payload::read_journal(record) : payload::StepJournal{.complete = false};
     payload::RecordDetails details = payload::take_details(record);
+    if (!payload::is_standing_entry(record.operation)) record.provider_key = provider_key_of(record, details);
     const bool is_step = !details.parent.trace_id.empty();  // its key alone identifies it
     if (!view.readable && !details.key.empty() &&
         (!details.caller_is_secret || reader == ViewFor::operators || is_step)) {

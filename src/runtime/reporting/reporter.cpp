@@ -105,6 +105,7 @@ Result<void> Reporter::write_notes(const Operations& operations, bool summaries,
         OperationNote note = OperationNote::of(context_->settings, operation->settings, operation->warnings);
         note.info.has_resolver = operation->answers_questions();
         note.values = operation->values.form();
+        note.has_own_rows = operation->has_own_rows;
         note.old_keys = operation->old_keys.period().value_or(OldKeyPeriod());
         notes.push_back(note.write());
         announcing.push_back(operation);

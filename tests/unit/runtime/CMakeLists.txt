@@ -14,7 +14,8 @@ nebis_test(scheduled_cleanup_test SOURCES maintenance/scheduled_cleanup_test.cpp
 # These use SQLite. Their helpers have the same names as those of runtime_test, so they are a second program.
 nebis_test(engine_on_sqlite_test
     SOURCES engine/batch_order_test.cpp engine/sequence_test.cpp maintenance/background_resolver_test.cpp
-            call/corrected_requests_test.cpp engine/fork_test.cpp call/nested_calls_test.cpp call/reporting_test.cpp ../payload/stored_responses_test.cpp
+            call/corrected_requests_test.cpp call/provider_key_test.cpp call/own_rows_test.cpp
+            engine/fork_test.cpp call/nested_calls_test.cpp call/reporting_test.cpp ../payload/stored_responses_test.cpp
             engine/many_keys_test.cpp engine/promises_test.cpp engine/secrets_test.cpp call/thread_exit_test.cpp
             ../payload/stored_secrets_test.cpp ../payload/sealing_test.cpp ../payload/spill_files_test.cpp engine/idle_settings_test.cpp duplicates/remote_waiters_test.cpp
     LINK Nebis::core Nebis::memory Nebis::local Nebis::sqlite LABELS unit TIMEOUT 60)

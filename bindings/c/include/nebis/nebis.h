@@ -143,6 +143,17 @@ nebis_status nebis_operation_setting(nebis_operation* operation, const char* key
 /// for one level.
 nebis_status nebis_argument_noise(nebis_operation* operation, char** pointers);
 
+enum {
+    /// The handler writes rows in a transaction of its own, beside its effect in another system. An unknown outcome is
+    /// then settled as NEBIS_DONE only with NEBIS_ROWS_REPAIRED.
+    NEBIS_OWN_ROWS = 1,
+    /// After the retention, the same key stands for a new request, which gets a new `nebis_provider_key`.
+    NEBIS_WINDOW = 2
+};
+
+/// Adds these traits to an operation. Call it before the operation's first request.
+nebis_status nebis_declare_traits(nebis_operation* operation, uint64_t traits);
+
 // ---- calls
 
 enum {
@@ -260,7 +271,9 @@ enum {
     /// `retryable-exceptions` does not free the key of this failure.
     NEBIS_IGNORE_RETRYABLE_LIST = 2,
     /// `exception-classifier` does not free the key of this failure.
-    NEBIS_IGNORE_CLASSIFIER_RETRY = 4
+    NEBIS_IGNORE_CLASSIFIER_RETRY = 4,
+    /// For a resolver or an operator, with NEBIS_DONE: the rows of an operation with NEBIS_OWN_ROWS show the effect.
+    NEBIS_ROWS_REPAIRED = 8
 };
 
 /// How your handler ended.
@@ -278,7 +291,7 @@ typedef struct nebis_result {
 } nebis_result;
 
 typedef struct nebis_attempt {
-    nebis_bytes key;  ///< never log it; a step passes it to another system as that system's key
+    nebis_bytes key;  ///< never log it; for another system, use `nebis_provider_key`
     nebis_bytes trace_id;
     nebis_bytes transaction_id;  ///< from a configured coordinator, to pass to its branches
     uint64_t fencing_token;      ///< 0: the handler runs without a record
@@ -322,6 +335,10 @@ nebis_status nebis_begin(nebis_operation* operation, const nebis_request* reques
 const nebis_answer* nebis_get_answer(const nebis_call* call);
 /// Null if your handler was not asked to run. Valid until the call is freed.
 const nebis_attempt* nebis_get_attempt(const nebis_call* call);
+/// The 32 hex digits that a running handler sends to another system as its idempotency key or reference. They stay the
+/// same until the request is known to have had no effect. It fails in `atomic` mode if the request's key is its
+/// content. Free `*key` with `nebis_free`.
+nebis_status nebis_provider_key(const nebis_call* call, char** key);
 /// Nonzero while the lease, which the engine renews, is certainly held. Check it before an effect that cannot be
 /// undone.
 int nebis_holds_lease(const nebis_call* call);
@@ -583,6 +600,7 @@ typedef struct nebis_question {
     uint64_t fencing_token;
     int64_t timeout_millis;        ///< return within this time
     const nebis_request* request;  ///< the duplicate that causes the question; null if an operator asks
+    nebis_bytes provider_key;      ///< what `nebis_provider_key` gave that attempt
 } nebis_question;
 
 /// Looks the outcome up in your own data, and reports it with `nebis_resolve`. Otherwise the record stays UNKNOWN.

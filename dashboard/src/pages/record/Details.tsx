@@ -65,6 +65,9 @@ export function Details({ record }: { record: StoredRecord }) {
           </Fact>
           <Fact name={t.fields.request}>{mono(requestLine(record))}</Fact>
           <Fact name={t.fields.requestId}>{record.request_id && <Copyable value={record.request_id} />}</Fact>
+          <Fact name={t.fields.providerKey}>
+            {!record.parent && record.provider_key && <Copyable value={record.provider_key} />}
+          </Fact>
           <Fact name={t.fields.operation}>
             <Text value={record.operation} />
           </Fact>

@@ -13,6 +13,8 @@
 #include "payload/sealed_store.hpp"
 #include "public/refusals.hpp"
 #include "runtime/attempt/coordinator.hpp"
+#include "runtime/attempt/provider_key.hpp"
+#include "runtime/context/own_rows.hpp"
 
 #include <algorithm>
 #include <cstdio>
@@ -290,6 +292,7 @@ std::optional<Error> HandlerRunner::end_hooked(bool commit) {
 
 Resolution::Kind HandlerRunner::resolve(Record record, Deadline deadline) {
     payload::RecordDetails details = payload::take_details(record);
+    record.provider_key = provider_key_of(record, details);
     const config::OperationSettings& settings = ctx_.settings();
     // The resolver of a `hooked` operation may know only of the transaction, so it needs `ask` to end a hold.
     const bool may_ask = !is_held(record) || settings.on_unknown == OnUnknown::ask;
@@ -301,6 +304,7 @@ Resolution::Kind HandlerRunner::resolve(Record record, Deadline deadline) {
                                                                            ctx_.execution.key, deadline)
                             : ctx_.request ? resolver->resolve_for(record, *ctx_.request, ctx_.execution.key, deadline)
                                            : resolver->resolve(record, deadline);
+    if (!accepts_finding(*ctx_.engine, *ctx_.operation, record, resolution)) resolution = {};
     result_.set_resolved(std::move(resolution.response), std::move(details.steps.binding));
     return resolution.kind;
 }

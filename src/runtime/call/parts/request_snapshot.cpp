@@ -222,6 +222,19 @@ std::string_view RequestSnapshot::for_claim(const OperationState& operation, con
                                             const ExecutionState& execution, const RequestHash& hash,
                                             std::string_view journal) {
     if (execution.steps) return with_steps(operation, request, execution, hash, journal);
+    const std::string_view plain = without_steps(operation, request, execution, hash);
+    if (execution.claimed_provider_key.empty()) return plain;
+    const std::size_t line_size = has_details_ ? payload::details_size(plain, hash) : 0;
+    std::string snapshot = line_size > 0 ? std::string(plain.substr(0, line_size - 1)) : payload::start_details();
+    payload::bind_details(snapshot, hash);
+    payload::append_detail(snapshot, "provider", execution.claimed_provider_key);
+    snapshot.append("\n").append(plain.substr(line_size));
+    if (rebound_.empty() || rebound_.front() != snapshot) rebound_.push_front(std::move(snapshot));
+    return rebound_.front();
+}
+
+std::string_view RequestSnapshot::without_steps(const OperationState& operation, const Request* request,
+                                                const ExecutionState& execution, const RequestHash& hash) {
     if (complete_) {
         if (!has_details_ || payload::starts_with_details(bytes_, hash)) return bytes_;
         std::string& copy = rebound_.emplace_front(bytes_);

@@ -36,12 +36,14 @@ public:
     std::size_t size() const noexcept { return bytes_.size(); }
 
 private:
+    std::string_view without_steps(const OperationState& operation, const Request* request,
+                                   const ExecutionState& execution, const RequestHash& hash);
     std::string_view with_steps(const OperationState& operation, const Request* request,
                                 const ExecutionState& execution, const RequestHash& hash, std::string_view journal);
 
     std::string bytes_;
-    /// Copies for claims that were repeated with another hash or run. A job that timed out may still be reading
-    /// `bytes_`.
+    /// Copies for claims that were repeated with another hash, run or provider's key. A job that timed out may still be
+    /// reading `bytes_`.
     std::forward_list<std::string> rebound_;
     /// With steps, `bytes_` has the start of the line, the saved request and the body.
     std::size_t line_size_ = 0, saved_size_ = 0;

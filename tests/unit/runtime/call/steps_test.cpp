@@ -27,7 +27,8 @@ using namespace std::chrono_literals;
 class FoundCharges final : public OutcomeResolver {
 public:
     Resolution resolve(const Record&, Deadline) override { return {}; }
-    Resolution resolve_for(const Record&, const Request&, std::string_view key, Deadline) override {
+    Resolution resolve_for(const Record& record, const Request&, std::string_view key, Deadline) override {
+        EXPECT_EQ(record.provider_key, key);
         return {Resolution::Kind::happened, {200, {}, Codec<std::string>::encode("found " + std::string(key))}};
     }
 };
@@ -77,6 +78,7 @@ protected:
                                                           const std::lock_guard lock(mutex_);
                                                           effects_.push_back(name);
                                                           keys_.push_back(execution.key());
+                                                          EXPECT_EQ(execution.provider_key(), execution.key());
                                                           return name;
                                                       })));
         }

@@ -25,7 +25,7 @@ class Payments(private val bank: Bank) {
             recordExpireHours = 72)
     suspend fun pay(order: Order): Receipt {
         val running = coroutineContext[ReactorContext]?.context?.get(IdempotentContext::class.java)
-        return bank.charge(order, running?.attempt()?.traceId())
+        return bank.charge(order, running?.providerKey())
     }
     // [/pay]
 }

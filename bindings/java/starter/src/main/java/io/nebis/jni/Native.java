@@ -40,6 +40,8 @@ final class Native {
 
     static native long declareValues(long operation, boolean hasValue, NativeValueCheck check);
 
+    static native void declareTraits(long operation, int traits);
+
     static native byte[] storeLocation(long engine, byte[] dataSource);
 
     static native byte[] urlLocation(byte[] arguments);
@@ -111,6 +113,8 @@ final class Native {
     static native byte[] attempt(long call);
 
     static native byte[] requestId(long call);
+
+    static native byte[] providerKey(long call);
 
     static native boolean holdsLease(long call);
 

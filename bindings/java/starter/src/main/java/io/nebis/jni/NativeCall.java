@@ -53,6 +53,11 @@ public final class NativeCall implements AutoCloseable {
         return locked(() -> new Unpacker(Native.requestId(handle())).text());
     }
 
+    /** Returns the key that the running attempt sends to another system. */
+    public String providerKey() {
+        return locked(() -> Unpacker.text(Native.providerKey(handle())));
+    }
+
     /** Returns whether the lease is certainly held; false after {@link #close}. */
     public boolean holdsLease() {
         return locked(() -> handle != 0 && Native.holdsLease(handle));

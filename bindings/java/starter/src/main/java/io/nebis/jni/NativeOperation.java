@@ -121,6 +121,19 @@ public final class NativeOperation {
         engine.declareValues(handle, hasValue, check);
     }
 
+    /**
+     * Tells the engine what its settings do not show.
+     *
+     * @param hasOwnRows a success needs rows that the method writes in its own transaction
+     * @param hasWindow after the retention, the same key is a new request
+     */
+    public void declareTraits(boolean hasOwnRows, boolean hasWindow) {
+        engine.use(unused -> {
+            Native.declareTraits(handle, (hasOwnRows ? 1 : 0) | (hasWindow ? 2 : 0));
+            return null;
+        });
+    }
+
     /** Deletes all records of the operation. */
     public void clearRecords() {
         engine.useBlocking(unused -> {

@@ -18,6 +18,8 @@ public record Result(Certainty certainty, Response response, boolean notStored, 
     public static final int IGNORE_RETRYABLE_LIST = 2;
     /** The engine's classifier does not free the key. */
     public static final int IGNORE_CLASSIFIER_RETRY = 4;
+    /** The rows of the method's own transaction show the effect that a resolver or an operator has found. */
+    public static final int ROWS_REPAIRED = 8;
     /** Marks the value of a step, or of its request, that reports a failure in other ways than by its status. */
     public static final Header RETURNED_FAILURE = new Header("Nebis-Returned-Failure", "true");
     /** With 0, the engine would take an exception with the type and text of a step's for that one. */
@@ -36,6 +38,11 @@ public record Result(Certainty certainty, Response response, boolean notStored, 
     /** Returns a copy with another certainty. */
     public Result with(Certainty other) {
         return new Result(other, response, notStored, exceptionTypes, failedStep, flags);
+    }
+
+    /** Returns a copy with one more flag. */
+    public Result withFlag(int flag) {
+        return new Result(certainty, response, notStored, exceptionTypes, failedStep, flags | flag);
     }
 
     /** Returns a success with its response. */

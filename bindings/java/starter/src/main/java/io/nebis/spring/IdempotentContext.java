@@ -4,6 +4,7 @@ package io.nebis.spring;
 import io.nebis.jni.Attempt;
 import io.nebis.spring.support.CurrentAttempt;
 import io.nebis.spring.support.EffectScope;
+import java.util.UUID;
 import java.util.concurrent.Executor;
 
 /** The attempt that an {@link Idempotent} method is running. It may be passed to other threads. */
@@ -29,6 +30,18 @@ public interface IdempotentContext {
         return "";
     }
 
+    /**
+     * Returns the 32 hex digits to send to another system as its idempotency key or reference. They stay the same until
+     * the request is known to have had no effect, and a resolver gets them too. Without an attempt, each call returns
+     * new ones. Call it before the attempt ends.
+     *
+     * @throws IdempotentException if the method commits with its record, and its key is its content or has a window;
+     *     call the provider in a step
+     */
+    default String providerKey() {
+        return UUID.randomUUID().toString().replace("-", "");
+    }
+
     /** Returns the key, number, fencing token and transaction id. Call it before the attempt ends. */
     Attempt attempt();
 
@@ -40,7 +53,7 @@ public interface IdempotentContext {
         return false;
     }
 
-    /** Returns whether the method is an {@link IdempotentStep}. Its key is then meant for another system. */
+    /** Returns whether the method is an {@link IdempotentStep}. Its key is then its {@link #providerKey}. */
     default boolean isStep() {
         return false;
     }

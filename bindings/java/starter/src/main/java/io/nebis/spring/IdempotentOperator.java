@@ -32,7 +32,8 @@ public interface IdempotentOperator {
     /**
      * Sets the outcome of a held or unfinished request, unless it has changed since it was read.
      *
-     * @param finding a value must fit the method's return type
+     * @param finding a value must fit the method's return type. If the entry {@link Entry#rowsMissing}, a success needs
+     *     {@link Finding#withRowsRepaired}.
      * @param actor the user or job that decides, for the audit log
      */
     Result settle(Entry entry, Finding finding, String actor, String reason);
@@ -47,10 +48,19 @@ public interface IdempotentOperator {
      * @param key the idempotency key, or null if only its digest is stored. Other callers may use the same one.
      * @param fields the business fields
      * @param cause why the outcome is or was unknown, or null
+     * @param providerKey what {@link IdempotentContext#providerKey} gave its attempt; null unless it is open
+     * @param rowsMissing the method's own transaction has rolled back, or may have
      */
     record Entry(String id, long version, String bizType, State state, @Nullable String key,
                  @Nullable String principal, @Nullable String tenant, Map<String, String> fields, Instant created,
-                 @Nullable String cause) {
+                 @Nullable String cause, @Nullable String providerKey, boolean rowsMissing) {
+        /** Creates an entry without a provider's key, whose rows are not in doubt. */
+        public Entry(String id, long version, String bizType, State state, @Nullable String key,
+                     @Nullable String principal, @Nullable String tenant, Map<String, String> fields, Instant created,
+                     @Nullable String cause) {
+            this(id, version, bizType, state, key, principal, tenant, fields, created, cause, null, false);
+        }
+
         @Override
         public String toString() {
             return "Entry[id=" + id + ", bizType=" + bizType + ", state=" + state + "]";

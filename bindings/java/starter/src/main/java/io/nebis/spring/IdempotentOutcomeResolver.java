@@ -26,9 +26,16 @@ public interface IdempotentOutcomeResolver {
      * @param principal the user to whom the key belongs, or null
      * @param tenant the tenant to which it belongs, followed by a line "name=value" for each tenant header; or null
      * @param arguments those of the retry that asks; empty if recovery or an operator asks
+     * @param providerKey what {@link IdempotentContext#providerKey} gave that attempt
      */
     record Question(String bizType, String key, @Nullable String principal, @Nullable String tenant,
-                    List<@Nullable Object> arguments, Duration timeout) {
+                    List<@Nullable Object> arguments, Duration timeout, String providerKey) {
+        /** Creates a question whose key is also the provider's, as in a step. */
+        public Question(String bizType, String key, @Nullable String principal, @Nullable String tenant,
+                        List<@Nullable Object> arguments, Duration timeout) {
+            this(bizType, key, principal, tenant, arguments, timeout, key);
+        }
+
         @Override
         public String toString() {
             return "Question[bizType=" + bizType + "]";
@@ -36,7 +43,20 @@ public interface IdempotentOutcomeResolver {
     }
 
     /** What a resolver has found. Create it with one of the static methods. */
-    record Finding(Certainty certainty, @Nullable Object value) {
+    record Finding(Certainty certainty, @Nullable Object value, boolean rowsRepaired) {
+        /** Creates a finding that says nothing about the method's rows. */
+        public Finding(Certainty certainty, @Nullable Object value) {
+            this(certainty, value, false);
+        }
+
+        /**
+         * Confirms that the application's rows show the effect, because you have found or written them. Without it, a
+         * method whose own transaction may have rolled back is not settled as happened.
+         */
+        public Finding withRowsRepaired() {
+            return new Finding(certainty, value, true);
+        }
+
         /**
          * The effect happened. Duplicates get this value, which is the method's own without a future or Mono around it.
          * With null, duplicates of a method that has a value learn only that the request is done.

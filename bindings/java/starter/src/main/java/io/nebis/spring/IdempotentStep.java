@@ -97,7 +97,7 @@ public @interface IdempotentStep {
     @AliasFor(annotation = Idempotent.class)
     String mode() default "";
 
-    /** See {@link Idempotent#outcomeResolver}. Its question has the step's key. */
+    /** See {@link Idempotent#outcomeResolver}. Its question has the step's {@link IdempotentContext#providerKey}. */
     @AliasFor(annotation = Idempotent.class)
     String outcomeResolver() default "";
 

@@ -21,6 +21,11 @@ interface AttemptContext extends IdempotentContext, StepCaller, CallingAttempt {
     }
 
     @Override
+    default String providerKey() {
+        return ProviderKeys.of(call());
+    }
+
+    @Override
     default boolean holdsLease() {
         return call().holdsLease();
     }

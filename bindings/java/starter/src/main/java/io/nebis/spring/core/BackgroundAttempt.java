@@ -38,6 +38,11 @@ abstract class BackgroundAttempt implements IdempotentContext, StepCaller {
     }
 
     @Override
+    public final String providerKey() {
+        return ProviderKeys.of(call);
+    }
+
+    @Override
     public final boolean holdsLease() {
         return call.holdsLease();
     }

@@ -125,11 +125,11 @@ final class BeanResolver extends NativeResolver {
                 "caller".equals(scope) && !question.principal().isEmpty() ? question.principal() : null,
                 "public".equals(scope) || question.tenant().isEmpty() ? null : question.tenant(),
                 retry.map(call -> Arrays.stream(call.arguments()).toList()).orElse(List.of()),
-                Duration.ofMillis(question.timeoutMillis())));
+                Duration.ofMillis(question.timeoutMillis()), question.providerKey()));
         Result result = Findings.encode(method, finding);
         boolean hasValue = finding.certainty() == Certainty.DONE && !result.notStored() && !method.values().isVoid();
-        return hasValue && retry.isPresent() ? Result.done(method.replayRules().stamp(result.response(), retry.get()))
-                : result;
+        return Findings.withRows(finding, hasValue && retry.isPresent()
+                ? Result.done(method.replayRules().stamp(result.response(), retry.get())) : result);
     }
 
     private void warn(String what, Throwable cause) {

@@ -32,6 +32,11 @@ final class Findings {
         };
     }
 
+    /** Adds what the finding says about the method's own rows. The result may be null. */
+    static Result withRows(Finding finding, Result result) {
+        return result != null && finding.rowsRepaired() ? result.withFlag(Result.ROWS_REPAIRED) : result;
+    }
+
     /** Its caller can be told, so it also refuses a value that a retry would not get. */
     static Result forOperator(ProtectedMethod method, Finding finding) {
         Result result = encode(method, finding);

@@ -49,7 +49,8 @@ record OperatorBean(ProtectedMethods methods, BeanFactory beans) implements Idem
 
     @Override
     public Result settle(Entry entry, Finding finding, String actor, String reason) {
-        return act(entry, "settle", Findings.forOperator(methodOf(entry.bizType()), finding), actor, reason);
+        io.nebis.jni.Result outcome = Findings.forOperator(methodOf(entry.bizType()), finding);
+        return act(entry, "settle", Findings.withRows(finding, outcome), actor, reason);
     }
 
     @Override
@@ -137,7 +138,8 @@ record OperatorBean(ProtectedMethods methods, BeanFactory beans) implements Idem
         return new Entry(text(record, "id"), ((Number) record.get("version")).longValue(), bizType, stateOf(record),
                 text(record, "key"), text(record, "caller"), text(record, "tenant"), Map.copyOf(fields),
                 Instant.parse(text(record, "created")),
-                record.get("cause") instanceof Map<?, ?> cause ? text(cause, "summary") : null);
+                record.get("cause") instanceof Map<?, ?> cause ? text(cause, "summary") : null,
+                text(record, "provider_key"), Boolean.TRUE.equals(record.get("rows_missing")));
     }
 
     private static State stateOf(Map<?, ?> record) {

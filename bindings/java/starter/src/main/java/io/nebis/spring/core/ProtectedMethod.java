@@ -124,6 +124,7 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
         settings.addAll(requests.settings());
         operation = register(shared.engine(), settings);
         mode = operation.setting("mode");
+        operation.declareTraits(Arrays.stream(strategies).anyMatch(one -> one.hasOwnRows(this)), policy.hasWindow());
         mayHold = !"retry".equals(requestedSetting("on-unknown"));
         stored = new StoredValues(this, shared.valueJson());
         contract = EffectsContract.of(this, shared);

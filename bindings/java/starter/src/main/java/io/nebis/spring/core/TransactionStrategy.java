@@ -11,6 +11,11 @@ public interface TransactionStrategy {
      */
     TransactionPlan plan(IdempotentMethod method);
 
+    /** Returns whether a success needs rows of the method's own transaction, which another effect does not prove. */
+    default boolean hasOwnRows(IdempotentMethod method) {
+        return false;
+    }
+
     /** Is called on every strategy before each call claims its key. Throw to refuse the call. */
     default void beforeCall(IdempotentMethod method) { }
 }

@@ -41,7 +41,11 @@ final class UnprotectedCalls implements MethodInterceptor {
     private final Map<Method, Function<MethodInvocation, UnaryOperator<Object>>> byMethod = new ConcurrentHashMap<>();
 
     /** {@code run} is null unless the method has steps. */
-    private record Context(String key, String run) implements IdempotentContext {
+    private record Context(String key, String run, String providerKey) implements IdempotentContext {
+        Context(String key, String run) {
+            this(key, run, key.isEmpty() ? UUID.randomUUID().toString().replace("-", "") : key);
+        }
+
         @Override
         public Attempt attempt() {
             return new Attempt(key, "", "", 0, 1);

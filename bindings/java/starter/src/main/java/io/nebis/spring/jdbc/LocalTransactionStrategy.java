@@ -94,6 +94,17 @@ final class LocalTransactionStrategy implements TransactionStrategy {
         return atomicPlan(method, transaction);
     }
 
+    /** The rows of any other "database" method are its effect, so whoever finds that has found them. */
+    @Override
+    public boolean hasOwnRows(IdempotentMethod method) {
+        DeclaredTransaction transaction = DeclaredTransaction.of(method, beans);
+        boolean isExternal = method.effects() == DeclaredEffects.EXTERNAL;
+        if (transaction == null || !transaction.writes()) {
+            return isExternal && !method.annotation().commitsIn().isEmpty();
+        }
+        return isExternal || method.annotation().steps().length > 0 || "atomic".equals(method.mode());
+    }
+
     @Override
     public void beforeCall(IdempotentMethod method) {
         String obstacle = "mark".equals(method.mode()) ? null : DynamicTransactions.obstacle();

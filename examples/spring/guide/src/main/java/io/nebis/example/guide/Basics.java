@@ -79,9 +79,7 @@ class Basics {
     // [resolver]
     @Bean
     IdempotentOutcomeResolver askBank(BankClient bank) {
-        // Another user may have sent the same key.
-        return question -> bank.findCharge(question.tenant(), question.principal(), question.key())
-                .map(Finding::happened).orElse(Finding.unknown());
+        return question -> bank.findCharge(question.providerKey()).map(Finding::happened).orElse(Finding.unknown());
     }
     // [/resolver]
 }

@@ -34,7 +34,7 @@ class Reactive {
 
     Mono<Receipt> charge() {
         // [context]
-        return Mono.deferContextual(context -> bank.charge(context.get(IdempotentContext.class).attempt().traceId()));
+        return Mono.deferContextual(context -> bank.charge(context.get(IdempotentContext.class).providerKey()));
         // [/context]
     }
 }

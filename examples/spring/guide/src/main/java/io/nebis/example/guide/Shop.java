@@ -24,7 +24,7 @@ interface Shop {
     interface BankClient {
         Reply charge(Charge charge);
 
-        Optional<Receipt> findCharge(String tenant, String user, String key);
+        Optional<Receipt> findCharge(String reference);
     }
 
     interface Orders {

@@ -4,17 +4,23 @@ package io.nebis.example.guide;
 import io.nebis.example.guide.Shop.Messages;
 import io.nebis.example.guide.Shop.Order;
 import io.nebis.spring.Idempotent.Effects;
+import io.nebis.spring.IdempotentContext;
+import io.nebis.spring.IdempotentOutcomeResolver;
+import io.nebis.spring.IdempotentOutcomeResolver.Finding;
 import io.nebis.spring.IdempotentStep;
 import io.nebis.spring.IdempotentStep.Extent;
 import io.nebis.spring.IdempotentStep.Kind;
 import java.time.Instant;
+import java.util.Optional;
 import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.context.annotation.Bean;
 
 /** The snippets about the options of a step. */
 class Steps {
     @Autowired private Messages mail;
     @Autowired private Cards cards;
     @Autowired private Carrier carrier;
+    @Autowired private Bank bank;
 
     record Parcel(String id) { }
 
@@ -28,9 +34,27 @@ class Steps {
         void returnCoupon(long orderId);
     }
 
+    interface Bank {
+        String transfer(String reference, long cents);
+
+        Optional<String> find(String reference);
+    }
+
     interface Carrier {
         Label send(Parcel parcel);
     }
+
+    // [resolver]
+    @IdempotentStep(value = "transfer", effects = Effects.EXTERNAL, outcomeResolver = "findTransfer")
+    public String transfer(long cents) {
+        return bank.transfer(IdempotentContext.current().providerKey(), cents);
+    }
+
+    @Bean
+    static IdempotentOutcomeResolver findTransfer(Bank bank) {
+        return question -> bank.find(question.providerKey()).map(Finding::happened).orElse(Finding.unknown());
+    }
+    // [/resolver]
 
     // [optional]
     @IdempotentStep(value = "mail", effects = Effects.EXTERNAL, kind = Kind.OPTIONAL)

@@ -23,7 +23,7 @@ class Partners implements IdempotentOutcomeResolver {
 
     /** Sends the running step's key as the reference, and returns the action's id. */
     String send(String action, Cart cart) {
-        String reference = IdempotentContext.current().attempt().key();
+        String reference = IdempotentContext.current().providerKey();
         pauses.at("in " + action + ", unsent");
         String id = client.post().uri("/{reference}/{action}/{order}", reference, action, cart.order()).retrieve()
                 .onStatus(HttpStatus.PAYMENT_REQUIRED::equals, (request, response) -> {
@@ -38,7 +38,7 @@ class Partners implements IdempotentOutcomeResolver {
     /** These partners answer their requests in order. With a real one, a request may still be on its way. */
     @Override
     public Finding resolve(Question question) {
-        String id = client.get().uri("/{reference}", question.key()).retrieve().body(String.class);
+        String id = client.get().uri("/{reference}", question.providerKey()).retrieve().body(String.class);
         return id == null ? Finding.didNotHappen() : Finding.happened(id);
     }
 }
