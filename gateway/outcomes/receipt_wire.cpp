@@ -6,6 +6,7 @@
 #include "callers/fields.hpp"
 #include "callers/json_members.hpp"
 #include "headers.hpp"
+#include "payload/secrets.hpp"
 
 #include <algorithm>
 
@@ -139,12 +140,13 @@ std::string signed_headers(std::string_view secret, std::string_view action, std
     return lines;
 }
 
-std::string omit_header(bool replays_cookies) {
-    std::string names, line;
+std::string omission_headers(bool replays_cookies) {
+    std::string names, lines;
     for (const std::string_view name : base::credential_headers)
         if (!replays_cookies || name != "Set-Cookie") names.append(names.empty() ? "" : ",").append(name);
-    append_field(line, "Nebis-Receipt-Omit", names);
-    return line;
+    append_field(lines, "Nebis-Receipt-Omit", names);
+    append_field(lines, "Nebis-Receipt-Secrets", payload::secret_names);
+    return lines;
 }
 
 std::string new_id(const Table& table) {

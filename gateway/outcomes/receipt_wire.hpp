@@ -24,8 +24,8 @@ std::string path_of(std::string_view action);
 std::string signed_headers(std::string_view secret, std::string_view action, std::string_view method,
                            std::string_view id, std::string_view path);
 
-/// Returns the header line that tells the middleware which headers of a response it must not store.
-std::string omit_header(bool replays_cookies);
+/// Returns the header lines that tell the middleware what it must not store of a response.
+std::string omission_headers(bool replays_cookies);
 
 struct Table {
     std::string identity;

@@ -157,7 +157,7 @@ Inquiry Receipts::run_request(const Head& request, std::string_view id) const {
             base + receipt::path_of("run"),
             {},
             receipt::signed_headers(secret_, "run", request.method, id, request.path.substr(base.size())) +
-                receipt::omit_header(replays_cookies_)};
+                receipt::omission_headers(replays_cookies_)};
 }
 
 Certainty Receipts::certainty_of(Response& response) const {

@@ -130,6 +130,7 @@ class Closing(ReceiptTest):
             self.assertEqual(self.post(headers=ada, target=now).get("Set-Cookie"), "sid=new")
             omitted = self.shop.runs[-1].get("Nebis-Receipt-Omit").split(",")
             self.assertEqual(("Set-Cookie" in omitted, "Authorization" in omitted), (not replays, True))
+            self.assertIn("accesstoken", self.shop.runs[-1].get("Nebis-Receipt-Secrets").split(","))
             self.lose("k1", row, headers=ada, target=later)
             for target in (now, later):
                 self.assert_problem(self.post(headers=bob, target=target), 409, "other-credential")

@@ -13,9 +13,10 @@ from django.http import HttpResponseBase
 
 from .catalog import Catalog
 from .entry import ReceiptError, logger, warn_once
+from .kept_parts import Omissions, kept_parts
 from .options import Options
 from .table import Table, sql_state
-from .wire import ACKNOWLEDGEMENT, WRITES, Reply, kept_parts
+from .wire import ACKNOWLEDGEMENT, WRITES, Reply
 
 OUTCOME = "Idempotency-Outcome"
 RETRY_STATUSES = (401, 407, 408, 425, 429)
@@ -92,9 +93,9 @@ def is_driver_in_transaction(connection: Any) -> bool:
 
 
 class Attempt:
-    def __init__(self, attempt_id: str, options: Options, catalog: Catalog, omitted: frozenset[str]) -> None:
+    def __init__(self, attempt_id: str, options: Options, catalog: Catalog, omissions: Omissions) -> None:
         self.id, self.options, self.catalog, self.owner = attempt_id, options, catalog, secrets.token_hex(8)
-        self.omitted = omitted
+        self.omissions = omissions
         self.is_watching = False  # from the declaration, until the view fails
         self.has_named_view = False  # NEBIS_RECEIPTS_EFFECTS declares its effects
         self.has_row = False
@@ -181,7 +182,7 @@ class Attempt:
         """Stores the response in the row of a write, if there is one."""
         is_stated = response.has_header(OUTCOME)
         response.setdefault(OUTCOME, "final")
-        if table.sign(self.id, int(response.status_code), *kept_parts(response, self.omitted), self.owner):
+        if table.sign(self.id, int(response.status_code), *kept_parts(response, self.omissions), self.owner):
             self.has_row = True
         if not self.has_row and not is_stated:
             del response[OUTCOME]
@@ -201,7 +202,7 @@ class Attempt:
             may_pass = self.has_failed_transiently and not stated and reports_failure(response)
             if may_pass:
                 response[OUTCOME] = stated = "not-executed"
-            if not table.insert_signed(self.id, status, *kept_parts(response, self.omitted)):
+            if not table.insert_signed(self.id, status, *kept_parts(response, self.omissions)):
                 del response[WRITES]  # a late write may have committed its row first
                 if may_pass:
                     del response[OUTCOME]

@@ -19,7 +19,7 @@ from .wire import ACTIONS, RUN_PATH, Message, Reply, restore_path
 
 logger = logging.getLogger("nebis_django")
 HAS_RECEIPT = "nebis.has_receipt"
-OMITTED = "nebis.omitted_headers"
+OMISSIONS = "nebis.omissions"
 UNAVAILABLE = ("The table nebis_receipt is unavailable. If it is missing, add nebis_django to INSTALLED_APPS, or to "
                "SHARED_APPS with django-tenants, and run `manage.py migrate`.")
 FORMS = ("nebis_django.ReceiptMiddleware", "nebis_django.WatchingMiddleware")
@@ -95,7 +95,7 @@ class Entry:
             connection.set_schema_to_public()
         if message.action == "run":
             restore_path(request, message.path)
-            request.META[HAS_RECEIPT], request.META[OMITTED] = True, message.omitted
+            request.META[HAS_RECEIPT], request.META[OMISSIONS] = True, message.omissions
             return message.attempt
         try:
             if message.action == "table":

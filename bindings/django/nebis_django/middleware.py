@@ -8,10 +8,11 @@ from django.http import HttpRequest, HttpResponseBase
 
 from .catalog import catalog_of
 from .declarations import declaration_of
-from .entry import HAS_RECEIPT, OMITTED, Entry, ReceiptError, logger, name_of, serves_every_path, warn_once
+from .entry import HAS_RECEIPT, OMISSIONS, Entry, ReceiptError, logger, name_of, serves_every_path, warn_once
 from .guards import guarded_statements, require_one_transaction
+from .kept_parts import kept_parts
 from .table import Table
-from .wire import ACKNOWLEDGEMENT, WRITES, Reply, kept_parts
+from .wire import ACKNOWLEDGEMENT, WRITES, Reply
 
 GUARD = "nebis.guard"
 
@@ -54,7 +55,7 @@ class ReceiptMiddleware(Entry):
             is_signed = False
             if not transaction.get_rollback(alias):
                 with table.own_role(guard.may_have_other_role):
-                    is_signed = table.sign(attempt, status, *kept_parts(response, request.META[OMITTED]))
+                    is_signed = table.sign(attempt, status, *kept_parts(response, request.META[OMISSIONS]))
             if not is_signed:
                 raise ReceiptError("The application has broken the receipt's transaction, so its response was "
                                    "discarded. Use transaction.atomic() to undo a part of a request.")

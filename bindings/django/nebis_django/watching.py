@@ -14,7 +14,7 @@ from .attempt import RETRY_STATUSES, Attempt, before_effect, current, of_request
 from .catalog import catalog_of
 from .connections import install, settle_unseen_commit
 from .declarations import Declaration, declaration_of, declare
-from .entry import HAS_RECEIPT, OMITTED, Entry, ReceiptError, name_of, serves_every_path, warn_once
+from .entry import HAS_RECEIPT, OMISSIONS, Entry, ReceiptError, name_of, serves_every_path, warn_once
 from .wire import ACTIONS
 
 VIEW = "nebis.view"
@@ -106,7 +106,7 @@ class WatchingMiddleware(Entry):
 
     def _begin(self, request: HttpRequest, attempt_id: str) -> Attempt:
         catalog = catalog_of(connections[self.options.database], attempt_id)
-        return Attempt(attempt_id, self.options, catalog, request.META[OMITTED])
+        return Attempt(attempt_id, self.options, catalog, request.META[OMISSIONS])
 
     def _end(self, request: HttpRequest, attempt: Attempt, response: HttpResponseBase) -> HttpResponseBase:
         for connection in connections.all(initialized_only=True):

@@ -7,14 +7,14 @@ from urllib.parse import unquote, unquote_to_bytes
 
 from django.core.handlers.asgi import ASGIRequest
 from django.core.handlers.wsgi import get_path_info
-from django.http import HttpRequest, HttpResponse, HttpResponseBase
+from django.http import HttpRequest, HttpResponse
+
+from .kept_parts import Omissions
 
 ACTIONS = {f"/_nebis/receipts/v1/{action}": action for action in ("table", "run", "close")}
 RUN_PATH = "/_nebis/receipts/v1/run"
 ACKNOWLEDGEMENT = "Nebis-Receipt"
 WRITES = "Nebis-Receipt-Writes"
-MAX_BODY_BYTES = 1 << 20
-MAX_HEADER_BYTES = 32 << 10
 
 
 @dataclass(frozen=True, repr=False)
@@ -24,16 +24,16 @@ class Message:
     attempt: str
     path: str
     signature: str
-    omitted: frozenset[str]  # the headers that the receipt leaves out, in lower case
+    omissions: Omissions
 
     @staticmethod
     def take_from(request: HttpRequest) -> "Message":
         """Removes the protocol's headers, so that no error report shows them."""
-        attempt, path, signature, omitted = (request.META.pop(f"HTTP_NEBIS_RECEIPT_{name}", "")
-                                             for name in ("ID", "PATH", "SIGNATURE", "OMIT"))
+        attempt, path, signature, *lists = (request.META.pop(f"HTTP_NEBIS_RECEIPT_{name}", "")
+                                            for name in ("ID", "PATH", "SIGNATURE", "OMIT", "SECRETS"))
         vars(request).pop("headers", None)
         return Message(ACTIONS[request.path_info], request.method or "", attempt, path, signature,
-                       frozenset(omitted.lower().replace(",", " ").split()))
+                       Omissions(*(frozenset(names.lower().replace(",", " ").split()) for names in lists)))
 
     def is_signed(self, secrets: list[bytes]) -> bool:
         text = "\n".join((self.action, self.method, self.attempt, self.path)).encode("latin-1")
@@ -62,16 +62,6 @@ def restore_path(request: HttpRequest, path: str) -> None:
         for name in request.META.keys() & {"RAW_URI", "REQUEST_URI"}:
             request.META[name] = request.META[name].replace(sent, path, 1)
     request.path = request.path.removesuffix(sent) + request.path_info
-
-
-def kept_parts(response: HttpResponseBase, omitted: frozenset[str]) -> tuple[list[tuple[str, str]], bytes | None]:
-    """Returns the headers and the body for the receipt."""
-    headers = [*response.items(), *(("Set-Cookie", cookie.OutputString()) for cookie in response.cookies.values())]
-    headers = [(name, value) for name, value in headers if name.lower() not in omitted]
-    body = getattr(response, "content", None)
-    if body is None or len(body) > MAX_BODY_BYTES or sum(len(a) + len(b) for a, b in headers) > MAX_HEADER_BYTES:
-        return [], None
-    return headers, body
 
 
 class Reply(HttpResponse):

@@ -6,8 +6,9 @@ import { type Catalog, switchRole } from "./catalog";
 import type { Connection, Query, Writer } from "./connection";
 import type { Database } from "./database";
 import { hasSqlState, ReceiptError } from "./error";
+import type { Run } from "./kept-parts";
 import { type Content, headerOf, withHeader } from "./response";
-import { objection, type Run, WatchedRow } from "./table";
+import { objection, WatchedRow } from "./table";
 import { ACKNOWLEDGEMENT, NO_WRITES } from "./wire";
 
 const OUTCOME = "Idempotency-Outcome";

@@ -9,12 +9,12 @@ import type { Writer } from "./connection";
 import type { Observer } from "./driver";
 import { exemptEndOfFailure, keepContext } from "./entry";
 import { ReceiptError, Reports } from "./error";
+import type { Run } from "./kept-parts";
 import type { Settings } from "./options";
 import { OtherPools } from "./other-pools";
 import { Places } from "./places";
 import { joinPool, type Scope, type Scopes } from "./pool";
 import { type Content, HeldResponse, withHeader } from "./response";
-import type { Run } from "./table";
 import { Transaction } from "./transaction";
 import { ACKNOWLEDGEMENT } from "./wire";
 

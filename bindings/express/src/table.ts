@@ -5,13 +5,11 @@ import { randomBytes } from "node:crypto";
 import type { QueryConfig, QueryResult, QueryResultRow } from "pg";
 import type { Catalog } from "./catalog";
 import { hasSqlState, ReceiptError } from "./error";
+import { keptParts, type Run } from "./kept-parts";
 import type { Content } from "./response";
-import type { Message } from "./wire";
 
 const OPEN = 0;
 const TOMBSTONE = -1;
-const MAX_BODY_BYTES = 1 << 20;
-const MAX_HEADER_BYTES = 32 << 10;
 const HORIZON_STEP_SECONDS = 3600;
 const MAX_CLEAN_UP_MILLIS = 10_000;
 const BATCH_ROWS = 500;
@@ -40,17 +38,6 @@ function isAccepted(attempt: string, table: string): string {
     AND horizon <= ${timeOf(attempt)})`;
 }
 
-/** What the gateway has said about an attempt. */
-export type Run = Pick<Message, "attempt" | "omitted">;
-
-function storedParts({ status, headers, body }: Content, omitted: string[]): unknown[] {
-  const pairs = headers
-    .filter(([name]) => !omitted.includes(name.toLowerCase()))
-    .flatMap(([name, values]) => [values].flat().map((value) => [name, String(value)]));
-  const fits = body.length <= MAX_BODY_BYTES && pairs.flat().join("").length <= MAX_HEADER_BYTES;
-  return [status, JSON.stringify(fits ? pairs : []), fits ? body : null];
-}
-
 export function openStatement(attempt: string, table: string): string {
   return `INSERT INTO ${table} (id, status) SELECT '${attempt}', ${OPEN} WHERE ${isAccepted(attempt, table)}
     ON CONFLICT DO NOTHING`;
@@ -59,7 +46,7 @@ export function openStatement(attempt: string, table: string): string {
 export function signStatement(run: Run, table: string, content: Content): QueryConfig & { text: string } {
   return {
     text: `UPDATE ${table} SET status = $2, headers = $3, body = $4 WHERE id = $1 AND status = ${OPEN}`,
-    values: [run.attempt, ...storedParts(content, run.omitted)],
+    values: [run.attempt, ...keptParts(content, run)],
   };
 }
 
@@ -106,7 +93,7 @@ export class WatchedRow {
     return {
       text: `INSERT INTO ${table} (id, status, headers, body) SELECT $1, $2, $3, $4
         WHERE ${isAccepted(this.run.attempt, table)} ON CONFLICT DO NOTHING`,
-      values: [this.run.attempt, ...storedParts(content, this.run.omitted)],
+      values: [this.run.attempt, ...keptParts(content, this.run)],
     };
   }
 }

@@ -3,9 +3,10 @@ import { AsyncResource } from "node:async_hooks";
 import type { PoolClient, QueryResult } from "pg";
 import { type Catalog, switchRole } from "./catalog";
 import { hasSqlState, ReceiptError } from "./error";
+import type { Run } from "./kept-parts";
 import { type Content, withHeader } from "./response";
 import { kindsOf, mayWrite } from "./statements";
-import { openStatement, type Run, signStatement } from "./table";
+import { openStatement, signStatement } from "./table";
 import { NO_WRITES } from "./wire";
 
 export const IN_FAILED_TRANSACTION = "25P02";

@@ -16,6 +16,8 @@ export interface Message {
   signature: string;
   /** The headers that the receipt leaves out, in lower case. */
   omitted: string[];
+  /** The JSON members whose texts it leaves out, in lower case and without `_` and `-`. */
+  secrets: string[];
 }
 
 function takeHeader(req: IncomingMessage, name: string): string {
@@ -38,6 +40,7 @@ export function takeMessage(req: IncomingMessage): Message | undefined {
     path: takeHeader(req, "nebis-receipt-path"),
     signature: takeHeader(req, "nebis-receipt-signature"),
     omitted: takeHeader(req, "nebis-receipt-omit").toLowerCase().split(/[ ,]+/),
+    secrets: takeHeader(req, "nebis-receipt-secrets").split(/[ ,]+/),
   };
 }
 

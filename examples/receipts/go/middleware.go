@@ -25,6 +25,7 @@ const (
 	pathHeader      = "Nebis-Receipt-Path"
 	signatureHeader = "Nebis-Receipt-Signature"
 	omitHeader      = "Nebis-Receipt-Omit"
+	secretsHeader   = "Nebis-Receipt-Secrets"
 	writesHeader    = "Nebis-Receipt-Writes"
 	maxBody         = 1 << 20
 	maxHeaders      = 32 << 10
@@ -128,6 +129,7 @@ func (m *middleware) run(w http.ResponseWriter, r *http.Request, id attemptID, p
 	for _, name := range strings.Split(r.Header.Get(omitHeader), ",") {
 		held.omitted[strings.ToLower(strings.TrimSpace(name))] = true
 	}
+	held.secrets = strings.Split(strings.ReplaceAll(r.Header.Get(secretsHeader), " ", ""), ",")
 	r = r.Clone(context.WithValue(r.Context(), txKey{}, held))
 	r.URL.Path, r.URL.RawPath = target.Path, target.RawPath
 	r.RequestURI = r.URL.RequestURI()
@@ -135,6 +137,7 @@ func (m *middleware) run(w http.ResponseWriter, r *http.Request, id attemptID, p
 	r.Header.Del(pathHeader)
 	r.Header.Del(signatureHeader)
 	r.Header.Del(omitHeader)
+	r.Header.Del(secretsHeader)
 
 	defer func() {
 		if p := recover(); p != nil {
@@ -161,6 +164,7 @@ type heldResponse struct {
 	header   http.Header
 	final    http.Header     // header, as it was when the status was set
 	omitted  map[string]bool // the headers that the receipt leaves out
+	secrets  []string        // the JSON members whose texts it leaves out
 	status   int
 	body     []byte
 	released bool
@@ -227,6 +231,24 @@ func (h *heldResponse) release(complete bool) {
 	_, h.err = h.out.Write(h.body)
 }
 
+var textMember = regexp.MustCompile(`"([\w-]{3,24})"\s*:\s*"((?:[^"\\]|\\.)*)"`)
+
+// maskedBody returns the body with asterisks for its secrets, and whether it has one.
+func (h *heldResponse) maskedBody() (body []byte, hasSecret bool) {
+	body = textMember.ReplaceAllFunc(h.body, func(member []byte) []byte {
+		parts := textMember.FindSubmatch(member)
+		name := strings.NewReplacer("_", "", "-", "").Replace(strings.ToLower(string(parts[1])))
+		for _, secret := range h.secrets {
+			if name == secret && strings.Trim(string(parts[2]), "*") != "" {
+				hasSecret = true
+				return []byte(`"` + string(parts[1]) + `":"***"`)
+			}
+		}
+		return member
+	})
+	return body, hasSecret
+}
+
 // end commits or rolls back. The acknowledgement holds only without an error.
 func (h *heldResponse) end(complete bool) (ack string, err error) {
 	if h.status >= 500 {
@@ -243,9 +265,10 @@ func (h *heldResponse) end(complete bool) (ack string, err error) {
 		}
 	}
 	kept := receipt{Status: h.status, Headers: []byte("[]")}
-	if complete && size <= maxHeaders {
-		kept.Headers, _ = json.Marshal(pairs)   // Strings always encode.
-		kept.Body = append([]byte{}, h.body...) // An empty body is not nil.
+	body, hasSecret := h.maskedBody()
+	if complete && size <= maxHeaders && (!hasSecret || h.status >= 400) {
+		kept.Headers, _ = json.Marshal(pairs) // Strings always encode.
+		kept.Body = append([]byte{}, body...) // An empty body is not nil.
 	}
 	if err := sign(h.tx, h.id, kept); err != nil {
 		// Rollback fails if the handler has left the transaction, perhaps by a commit.
