@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The C functions for engines and operations.
 #include "base/json_writer.hpp"
+#include "base/rules/secret_names.hpp"
 #include "config/load.hpp"
 #include "dashboard/site/settings.hpp"
 #include "dispatcher.hpp"
@@ -11,7 +12,6 @@
 #include "nebis/health.hpp"
 #include "nebis/starter.hpp"
 #include "nebis/version.hpp"
-#include "payload/secrets.hpp"
 #include "policy.hpp"
 #include "runtime/engine/core.hpp"
 
@@ -298,7 +298,7 @@ nebis_status nebis_operation_setting(nebis_operation* operation, const char* key
         if (name == "log.exception-text") return give(configuration.text(name), value);
         if (name == "unstored-members") {
             const bool seals = !configuration.settings().seal.keys.empty();
-            return give(std::string(seals ? std::string_view() : nebis::payload::secret_names), value);
+            return give(std::string(seals ? std::string_view() : nebis::base::secret_names), value);
         }
         return give(configuration.operation_text(operation->policy, name).value(), value);
     });

@@ -3,10 +3,10 @@
 
 #include "base/credential_headers.hpp"
 #include "base/digest.hpp"
+#include "base/rules/secret_names.hpp"
 #include "callers/fields.hpp"
 #include "callers/json_members.hpp"
 #include "headers.hpp"
-#include "payload/secrets.hpp"
 
 #include <algorithm>
 
@@ -145,7 +145,7 @@ std::string omission_headers(bool replays_cookies) {
     for (const std::string_view name : base::credential_headers)
         if (!replays_cookies || name != "Set-Cookie") names.append(names.empty() ? "" : ",").append(name);
     append_field(lines, "Nebis-Receipt-Omit", names);
-    append_field(lines, "Nebis-Receipt-Secrets", payload::secret_names);
+    append_field(lines, "Nebis-Receipt-Secrets", base::secret_names);
     return lines;
 }
 

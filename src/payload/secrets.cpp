@@ -3,6 +3,7 @@
 
 #include "base/ascii.hpp"
 #include "base/digest.hpp"
+#include "base/rules/secret_names.hpp"
 #include "identify/body/content_encoding.hpp"
 #include "payload/step_journal.hpp"
 
@@ -11,6 +12,8 @@
 
 namespace nebis::payload {
 namespace {
+
+using base::secret_names;
 
 constexpr std::size_t longest_secret_name = 24;
 constexpr std::size_t most_inflated_bytes = std::size_t{16} * 1024 * 1024;

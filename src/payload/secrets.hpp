@@ -5,16 +5,10 @@
 
 #include <optional>
 #include <string>
-#include <string_view>
 
 /// Keeps passwords and login tokens out of records that are not sealed. A secret is a text in a JSON member or form
-/// field that has one of `secret_names`. An empty text is none, and neither is one of asterisks.
+/// field that has one of `base::secret_names`. An empty text is none, and neither is one of asterisks.
 namespace nebis::payload {
-
-/// Names are compared without case, "_" and "-".
-inline constexpr std::string_view secret_names =
-    "password,passwd,passwordhash,passworddigest,hashedpassword,encryptedpassword,newpassword,oldpassword,"
-    "currentpassword,confirmpassword,accesstoken,refreshtoken,idtoken,authtoken,sessiontoken,logintoken,tokenvalue,jwt";
 
 /// Overwrites each secret with asterisks, and returns whether there was one. `text` is JSON, a form, or a list of items
 /// that contains JSON. Its length does not change.
