@@ -390,8 +390,9 @@ TEST(StepsInTransactionGuide, a_wrapped_function_is_resumed_by_its_callback) {
 
     // [payment]
     const nebis::Policy policy{.operation = "order", .key = "#order", .steps = {"charge"}};
-    auto charge = engine.step(policy, {.operation = "charge", .on_unknown = nebis::OnUnknown::retry},
-                              [&](long cents, nebis::Execution& step) { return charge_card(cents, step.key()); });
+    auto charge =
+        engine.step(policy, {.operation = "charge", .on_unknown = nebis::OnUnknown::retry},
+                    [&](long cents, nebis::Execution& step) { return charge_card(cents, step.provider_key()); });
     auto body = [=](const std::string& order, long cents, PGconn* tx, nebis::Execution& request) {
         save_order(tx, order);
         std::string payment = charge(request, cents);  // a retry gets the stored value
