@@ -5,7 +5,7 @@
 #include "handles.hpp"
 #include "inputs.hpp"
 #include "outputs.hpp"
-#include "payload/credentials.hpp"
+#include "payload/privacy/credentials.hpp"
 #include "payload/response_size.hpp"
 #include "runtime/attempt/coordinator.hpp"
 #include "runtime/engine/core.hpp"

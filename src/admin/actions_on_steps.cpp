@@ -4,7 +4,7 @@
 #include "admin/step_records.hpp"
 #include "base/owner_id.hpp"
 #include "identify/trace_id.hpp"
-#include "payload/credentials.hpp"
+#include "payload/privacy/credentials.hpp"
 #include "payload/step_marks.hpp"
 #include "runtime/maintenance/ended_leases.hpp"
 #include "runtime/maintenance/step_lookup.hpp"

@@ -3,7 +3,7 @@
 
 #include "base/owner_id.hpp"
 #include "identify/senders/response_binding.hpp"
-#include "payload/credentials.hpp"
+#include "payload/privacy/credentials.hpp"
 #include "payload/record_details.hpp"
 #include "payload/response_size.hpp"
 #include "runtime/maintenance/stored_records.hpp"

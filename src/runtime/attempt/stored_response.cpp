@@ -2,9 +2,9 @@
 #include "runtime/attempt/stored_response.hpp"
 
 #include "identify/senders/response_binding.hpp"
-#include "payload/credentials.hpp"
+#include "payload/privacy/credentials.hpp"
+#include "payload/privacy/secrets.hpp"
 #include "payload/response_size.hpp"
-#include "payload/secrets.hpp"
 #include "payload/spill_files.hpp"
 #include "public/refusals.hpp"
 #include "runtime/attempt/call_probe.hpp"

@@ -2,7 +2,7 @@
 #include "runtime/call/delivery.hpp"
 
 #include "identify/senders/response_binding.hpp"
-#include "payload/credentials.hpp"
+#include "payload/privacy/credentials.hpp"
 #include "runtime/call/parts/answer_builder.hpp"
 
 #include <utility>

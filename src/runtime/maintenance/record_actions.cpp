@@ -5,10 +5,10 @@
 #include "identify/senders/response_binding.hpp"
 #include "identify/trace_id.hpp"
 #include "nebis/batch_purge.hpp"
-#include "payload/credentials.hpp"
+#include "payload/privacy/credentials.hpp"
+#include "payload/privacy/secrets.hpp"
 #include "payload/record_details.hpp"
 #include "payload/response_size.hpp"
-#include "payload/secrets.hpp"
 #include "runtime/attempt/write_marks.hpp"
 #include "runtime/backend/parallel.hpp"
 

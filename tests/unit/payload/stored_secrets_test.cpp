@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "nebis/sqlite.hpp"
-#include "payload/secrets.hpp"
+#include "payload/privacy/secrets.hpp"
 #include "unit/runtime/logged_engine.hpp"
 
 namespace nebis::testkit {

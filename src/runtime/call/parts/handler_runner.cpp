@@ -7,7 +7,7 @@
 #include "identify/forwarded.hpp"
 #include "identify/senders/response_binding.hpp"
 #include "nebis/refusals.hpp"
-#include "payload/credentials.hpp"
+#include "payload/privacy/credentials.hpp"
 #include "payload/record_details.hpp"
 #include "payload/response_size.hpp"
 #include "payload/sealed_store.hpp"

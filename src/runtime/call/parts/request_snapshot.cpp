@@ -5,9 +5,9 @@
 #include "base/credential_headers.hpp"
 #include "identify/forwarded.hpp"
 #include "identify/trace_id.hpp"
+#include "payload/privacy/redaction.hpp"
+#include "payload/privacy/secrets.hpp"
 #include "payload/record_details.hpp"
-#include "payload/redaction.hpp"
-#include "payload/secrets.hpp"
 #include "runtime/attempt/step_run.hpp"
 #include "runtime/attempt/stored_response.hpp"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "payload/redaction.hpp"
+#include "payload/privacy/redaction.hpp"
 
 #include "identify/body/json_tape.hpp"
 #include "nebis/codec.hpp"

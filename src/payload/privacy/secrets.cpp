@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "payload/secrets.hpp"
+#include "payload/privacy/secrets.hpp"
 
 #include "base/ascii.hpp"
 #include "base/digest.hpp"
