@@ -3,6 +3,7 @@
 
 #include "base/ascii.hpp"
 #include "base/digest.hpp"
+#include "base/exception_info.hpp"
 #include "base/number.hpp"
 
 #include <algorithm>
@@ -158,8 +159,8 @@ void read_options(const coap_pdu_t* pdu, std::uint16_t key_option, Request& requ
 
 Response to_stored(const Reply& reply, bool in_transaction) {
     if (!is_response_code(reply.code) || reply.code == 200 || reply.code == 231) {
-        throw std::logic_error("the handler returned the invalid CoAP code " + std::to_string(reply.code) +
-                               "; write 204 for 2.04 Changed");
+        throw base::Own<std::logic_error>("the handler returned the invalid CoAP code " + std::to_string(reply.code) +
+                                          "; write 204 for 2.04 Changed");
     }
     Response response{reply.code, {{std::string(code_header), std::to_string(reply.code)}}, reply.payload};
     if (reply.content_format)
@@ -170,7 +171,8 @@ Response to_stored(const Reply& reply, bool in_transaction) {
         option_bytes += longest_option_head + value.size();
         response.headers.push_back({std::string(option_prefix) + std::to_string(number), base::to_base64url(value)});
     }
-    if (option_bytes > max_option_bytes) throw std::length_error("the options of the reply exceed 512 bytes");
+    if (option_bytes > max_option_bytes)
+        throw base::Own<std::length_error>("the options of the reply exceed 512 bytes");
 
     const Certainty certainty = in_transaction && reply.code == 500 ? Certainty::not_executed : certainty_of(reply);
     if (certainty == Certainty::not_executed) throw WithReply<NotExecuted>(reply);

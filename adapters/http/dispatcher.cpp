@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "dispatcher.hpp"
 
+#include "base/exception_info.hpp"
 #include "headers.hpp"
 #include "problems.hpp"
 
@@ -166,7 +167,8 @@ Response Dispatcher::passed(const RouteEntry& route, const Request& request) con
     try {
         Reply reply = route.pass(request);
         if (reply.status < 200 || reply.status > 599)
-            throw std::logic_error("the handler returned the invalid status " + std::to_string(reply.status));
+            throw base::Own<std::logic_error>("the handler returned the invalid status " +
+                                              std::to_string(reply.status));
         response = {reply.status, end_to_end(std::move(reply.headers)), std::move(reply.body), false};
         remove_reserved_headers(response.headers, presentation_->replayed_header);
     } catch (const Rejected& refusal) {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/detailed_rejection.hpp"
+#include "base/exception_info.hpp"
 #include "base/rules/route_rules.hpp"
 #include "headers.hpp"
 #include "nebis/http.hpp"
@@ -116,7 +117,7 @@ Certainty certainty_with_retry_after(const Reply& reply) noexcept {
 /// that the record ends as FAIL or UNKNOWN.
 Response Exchange::State::keep(Response reply) {
     if (reply.status < 200 || reply.status > 599)
-        throw std::logic_error("the handler returned the invalid status " + std::to_string(reply.status));
+        throw base::Own<std::logic_error>("the handler returned the invalid status " + std::to_string(reply.status));
     reply.headers = end_to_end(std::move(reply.headers));
     remove_reserved_headers(reply.headers, presentation->replayed_header);
     Reply seen{reply.status, std::move(reply.body), std::move(reply.headers)};
@@ -145,10 +146,11 @@ Response Exchange::State::keep(Response reply) {
     }
     unkept = std::move(reply);
     if (certainty == Certainty::not_executed)
-        throw NotExecuted("the handler reported that the request was not executed");
+        throw base::Own<NotExecuted>("the handler reported that the request was not executed");
     // A mere status is like a timeout: it does not say that an effect lies outside the transaction.
-    throw OutcomeUnknown("the handler reported that the outcome is unknown",
-                         stated_outcome(headers) ? OutcomeUnknown::Until::settled : OutcomeUnknown::Until::decided);
+    throw base::Own<OutcomeUnknown>(
+        "the handler reported that the outcome is unknown",
+        stated_outcome(headers) ? OutcomeUnknown::Until::settled : OutcomeUnknown::Until::decided);
 }
 
 Response problem_for(const Error& error, const Presentation& presentation, std::string_view request_id) {

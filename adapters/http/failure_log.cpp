@@ -52,7 +52,7 @@ void FailureLog::write(std::string_view route, std::string_view request_id, cons
         thrown.text.clear();
     }
     event.error_kind = thrown.type;
-    if (target.exception_text) event.detail = thrown.text;
+    if (thrown.is_own || target.exception_text) event.detail = thrown.text;
     target.log.write(event);
 }
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/digest.hpp"
+#include "base/exception_info.hpp"
 #include "base/rules/repeat_rules.hpp"
 #include "base/rules/route_rules.hpp"
 #include "headers.hpp"
@@ -16,7 +17,7 @@ namespace {
 /// A handler that turns each exception into a 500 must not end a request whose steps are half done.
 Certainty certainty_with_steps(const Reply& reply) {
     if (reply.status >= 500 && !stated_outcome(reply.headers))
-        throw std::runtime_error("the handler responded with the status " + std::to_string(reply.status));
+        throw base::Own<std::runtime_error>("the handler responded with the status " + std::to_string(reply.status));
     return certainty_with_retry_after(reply);
 }
 

@@ -56,7 +56,7 @@ std::string short_utf8(std::string_view text) {
 
 std::string failure_text(const Engine& engine, const std::exception_ptr& failure) {
     const base::Thrown thrown = base::describe(failure);
-    const bool shows_text = thrown.type == "nebis::IdempotentException" || telemetry::log_of(engine).exception_text;
+    const bool shows_text = thrown.is_own || telemetry::log_of(engine).exception_text;
     return shows_text ? thrown.type + ": " + thrown.text : thrown.type;
 }
 

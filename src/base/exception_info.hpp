@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/type_name.hpp"
+#include "nebis/error.hpp"
 
 #include <cxxabi.h>
 
@@ -13,7 +14,19 @@ namespace nebis::base {
 
 struct Thrown {
     std::string type;
-    std::string text;  ///< empty unless it is a std::exception
+    std::string text;     ///< empty unless it is a std::exception
+    bool is_own = false;  ///< Nebis has written the text, so it has none of the application's data
+};
+
+struct OwnText {
+    const std::type_info* shown_type;
+};
+
+/// An `E` whose text Nebis has written. A log shows that text even without `log.exception-text`.
+template <class E>
+struct Own final : E, OwnText {
+    template <class... Arguments>
+    explicit Own(const std::string& text, Arguments... arguments) : E(text, arguments...), OwnText{&typeid(E)} {}
 };
 
 /// The type name and the message of an exception.
@@ -21,7 +34,11 @@ inline Thrown describe(const std::exception_ptr& failure) {
     try {
         std::rethrow_exception(failure);
     } catch (const std::exception& thrown) {
-        return {type_name(typeid(thrown)), thrown.what()};
+        if (const auto* own = dynamic_cast<const OwnText*>(&thrown))
+            return {type_name(*own->shown_type), thrown.what(), true};
+        const bool is_own =
+            typeid(thrown) == typeid(IdempotentException) || typeid(thrown) == typeid(RepeatSubmitException);
+        return {type_name(typeid(thrown)), thrown.what(), is_own};
     } catch (...) {
         const std::type_info* const type = abi::__cxa_current_exception_type();
         return {type ? type_name(*type) : std::string(), {}};

@@ -49,6 +49,7 @@ mysql::Options MariadbServer::options() const {
     options.connect_timeout = std::chrono::seconds(10);
     options.require_durable_commits = false;
     options.create_schema = true;
+    options.tls.mode = mysql::SslMode::disabled;  // MySQL always offers TLS, and a fault proxy reads the statements
     return options;
 }
 

@@ -2,6 +2,7 @@
 #include "nebis/execution.hpp"
 
 #include "base/digest.hpp"
+#include "base/exception_info.hpp"
 #include "nebis/error.hpp"
 #include "runtime/attempt/execution_state.hpp"
 #include "runtime/attempt/provider_key.hpp"
@@ -62,8 +63,8 @@ std::chrono::steady_clock::time_point Execution::deadline() const noexcept {
 
 void Execution::check() const {
     if (!holds_lease())
-        throw OutcomeUnknown("the lease of this attempt is lost; another attempt may be running",
-                             OutcomeUnknown::Until::decided);
+        throw base::Own<OutcomeUnknown>("the lease of this attempt is lost; another attempt may be running",
+                                        OutcomeUnknown::Until::decided);
 }
 
 }  // namespace nebis

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The actions of a Call that run the application's code: which thread runs it, and which event its result becomes.
 #include "base/coverage_point.hpp"
+#include "base/exception_info.hpp"
 #include "base/failpoint.hpp"
 #include "base/this_thread.hpp"
 #include "nebis/split.hpp"
@@ -126,8 +127,8 @@ void Call::thread_exiting() {
     constexpr const char* what = "the handler ended its thread";
     // A transaction whose body does not return is never committed.
     const auto failure = runner_.handler().runner()
-                             ? std::make_exception_ptr(NotExecuted(what))
-                             : std::make_exception_ptr(OutcomeUnknown(what, OutcomeUnknown::Until::decided));
+                             ? std::make_exception_ptr(base::Own<NotExecuted>(what))
+                             : std::make_exception_ptr(base::Own<OutcomeUnknown>(what, OutcomeUnknown::Until::decided));
     if (action_.kind != Action::Kind::run_atomic) return drive(handler_ended({std::nullopt, failure}));
     AtomicReport report;
     report.kind = AtomicReport::Kind::rolled_back;

@@ -179,7 +179,7 @@ base::Thrown describe_any(const std::exception_ptr& failure) {
 std::string shown_text(const CallContext& context, const base::Thrown& thrown) {
     const Request* const request = context.request;
     // The gateway has no handler, so its texts are Nebis's own.
-    const bool is_own = thrown.type == "nebis::IdempotentException" || (request && identify::proxied_form(*request));
+    const bool is_own = thrown.is_own || (request && identify::proxied_form(*request));
     if (!is_own && !context.engine->settings.log.exception_text) return {};
     std::string text = thrown.text;
     if (request) {

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/engine/abandoned.hpp"
 
+#include "base/exception_info.hpp"
 #include "runtime/attempt/step_run.hpp"
 #include "runtime/engine/core.hpp"
+#include "telemetry/telemetry.hpp"
 
 #include <algorithm>
 
@@ -20,12 +22,14 @@ StepState::Status abandoned_status(const payload::JournalEntry& entry) {
 }
 
 /// An exception must not end the request, whatever the operation lists as final.
-AbandonedAction ask_callback(const AbandonedCallback& callback, const AbandonedRequest& request) {
+AbandonedAction ask_callback(const AbandonedCallback& callback, const AbandonedRequest& request, bool shows_text) {
     try {
         return callback(request);
     } catch (const std::exception& failure) {
         request.undo();
-        throw std::runtime_error(std::string("the callback for abandoned requests failed: ") + failure.what());
+        const std::string text = "the callback for abandoned requests threw " + base::type_name(typeid(failure));
+        if (shows_text) throw std::runtime_error(text + ": " + failure.what());
+        throw base::Own<std::runtime_error>(text);
     }
 }
 
@@ -102,12 +106,12 @@ AbandonedWatch detail::on_abandoned_with(const Engine& engine, const Operation& 
     const auto decide = [engine, handler_for = std::move(handler_for), callback = std::move(callback)](
                             const Request& request, const Execution& execution) {
         const AbandonedRequest abandoned = runtime::describe_abandoned(engine, request, execution);
-        const AbandonedAction action = ask_callback(callback, abandoned);
+        const AbandonedAction action = ask_callback(callback, abandoned, telemetry::log_of(engine).exception_text);
         if (action == AbandonedAction::resume && execution.state()->steps->may_resume()) return handler_for(request);
         abandoned.undo();
         if (action == AbandonedAction::end) throw Rejected("The request was not finished, and has been cancelled.");
         if (action == AbandonedAction::wait) throw runtime::CallbackWaits();
-        throw std::runtime_error("the callback has asked to resume a request that cannot resume");
+        throw base::Own<std::runtime_error>("the callback has asked to resume a request that cannot resume");
     };
     const auto in_transaction = [decide](const Request& request, void* transaction, Execution& execution) {
         return decide(request, execution).in_transaction()(request, transaction, execution);

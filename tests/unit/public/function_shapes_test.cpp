@@ -269,7 +269,8 @@ TEST_F(FunctionShapes, the_log_callback_gets_each_lines_level) {
         std::exchange(engine_, nebis::Engine::make({.store = nebis::memory::store(), .options = options}).value());
     EXPECT_FALSE(wrap([](long) { throw std::runtime_error("broken"); }).call(1).done);
     engine_ = earlier;
-    EXPECT_THAT(lines, testing::Contains(testing::Pair(testing::Ge(nebis::LogLevel::warn), HasSubstr("broken"))));
+    EXPECT_THAT(lines,
+                testing::Contains(testing::Pair(testing::Ge(nebis::LogLevel::warn), HasSubstr("runtime_error"))));
     const std::array names{"debug", "info", "warn", "error"};
     for (const auto& [level, line] : lines)
         EXPECT_THAT(line, HasSubstr(std::string(R"("level":")") + names.at(static_cast<std::size_t>(level))));

@@ -2,6 +2,7 @@
 #include "runtime/call/parts/attempt_result.hpp"
 
 #include "base/coverage_point.hpp"
+#include "base/exception_info.hpp"
 #include "identify/senders/response_binding.hpp"
 #include "nebis/refusals.hpp"
 #include "payload/privacy/credentials.hpp"
@@ -71,7 +72,7 @@ RecordStatus AttemptResult::conclude_steps(std::exception_ptr failure, protocol:
     }
     const RecordStatus status = conclusion.result.status;
     const bool loses_value = !failure && status != RecordStatus::success;
-    if (loses_value) failure = std::make_exception_ptr(NotExecuted("the transaction did not commit"));
+    if (loses_value) failure = std::make_exception_ptr(base::Own<NotExecuted>("the transaction did not commit"));
     const bool may_be_recorded = rows == protocol::Rows::in_doubt && !ctx_.execution.unprotected;
     if (status == RecordStatus::unknown && (loses_value || may_be_recorded)) overruled_ = true;
     return failure ? set_classified(std::move(failure), std::move(conclusion.result)) : RecordStatus::success;

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/exception_info.hpp"
 #include "nebis/health.hpp"
 #include "nebis/testing.hpp"
 #include "telemetry/log_limit.hpp"
@@ -73,6 +74,9 @@ TEST_F(Reporting, an_exception_is_logged_without_its_text) {
     const Engine engine = engine_with();
     engine.run(engine.operation(policy_of("pay")).value(), request_with("key"), throwing(OutcomeUnknown("private")));
     EXPECT_THAT(line_with("threw"), AllOf(HasSubstr("nebis::OutcomeUnknown"), Not(HasSubstr("private"))));
+    engine.run(engine.operation(policy_of("pay")).value(), request_with("other"),
+               throwing(base::Own<std::logic_error>("a remedy")));
+    EXPECT_THAT(line_with("a remedy"), HasSubstr(R"("error.type":"std::logic_error")"));
 }
 
 TEST_F(Reporting, a_store_error_is_logged_with_the_request_id) {
