@@ -362,13 +362,14 @@ TEST(PostgresTls, every_sslmode_means_what_it_means_to_libpq) {
 }
 
 TEST(PostgresTls, the_environment_decides_unless_a_setting_does) {
-    const Table table(server().options());
-    EXPECT_EQ(connect_with(server(), {}), "plain");
+    const PostgresServer own("postgres");
+    const Table table(own.options(), "idempotent_record");
+    EXPECT_EQ(connect_with(own, {}), "plain");
     ::setenv("PGSSLMODE", "require", 1);
-    EXPECT_EQ(connect_with(server(), {}), "postgres-tls");
-    EXPECT_EQ(connect_with(server(), {.mode = "disable"}), "plain");
+    EXPECT_EQ(connect_with(own, {}), "postgres-tls");
+    EXPECT_EQ(connect_with(own, {.mode = "disable"}), "plain");
     ::setenv("PGSSLMODE", "always", 1);
-    EXPECT_EQ(connect_with(server(), {}), "postgres-tls");
+    EXPECT_EQ(connect_with(own, {}), "postgres-tls");
     ::unsetenv("PGSSLMODE");
 }
 
