@@ -3,6 +3,7 @@
 
 #include "headers.hpp"
 #include "identify/forwarded.hpp"
+#include "identify/key_header.hpp"
 #include "identify/request_forms.hpp"
 #include "identify/senders/sender.hpp"
 
@@ -41,6 +42,13 @@ void add_key_of_other_header(Request& request, const Head& head, const Route& ro
     for (const Field& field : head.fields)
         if (&field == key || (route.is_other_key_header(field.name) && field.value != key->value))
             request.headers.push_back({route.key_header, std::string(field.value)});
+}
+
+bool has_short_key(const Request& request, const Route& route) {
+    const Header* const header = http::find_header(request.headers, route.key_header);
+    if (header == nullptr || route.token_path) return false;
+    const auto key = identify::parse_key_field(header->value, false);
+    return key && key->size() < identify::min_random_key_bytes;
 }
 
 }  // namespace
@@ -94,13 +102,16 @@ void set_sender(Request& request, const Route& route, const BindingGaps& gaps, c
     // dtm retries a branch from any of its servers.
     if (caller.type != "credential-bound" || route.dtm) return;
     const bool is_named = !caller.binding.header.empty() || !caller.binding.cookie.empty();
-    if (is_named ? !gaps.lacks_credential : !route.key_header.empty()) return;  // the request hash binds enough
+    const bool has_named = is_named && !gaps.lacks_credential;
+    const bool hash_binds_enough = is_named ? has_named : !route.key_header.empty();
+    if (hash_binds_enough && !has_short_key(request, route)) return;
     request.sender =
         std::make_shared<identify::Sender>(identify::Sender{.entry_point = identify::Sender::EntryPoint::gateway,
                                                             .address = peer,
                                                             .unbound = caller.binding.unbound,
                                                             .secret = caller.binding.secret,
-                                                            .lacks_named_credential = is_named});
+                                                            .lacks_named_credential = is_named && !has_named,
+                                                            .has_named_credential = has_named});
 }
 
 void set_redirects(Request& request, unsigned count) {

@@ -66,5 +66,35 @@ TEST(LibrarySenders, a_settled_response_goes_only_to_the_sender_that_claimed_the
     EXPECT_EQ(engine.run(order, ann, lost).response, receipt);
 }
 
+TEST(LibrarySenders, a_request_without_a_sender_is_bound_to_its_credential) {
+    for (const char* cache : {"local-cache-millis=0", "local-cache-millis=5000"}) {
+        const Engine engine =
+            Engine::make({.store = memory::store(), .options = {.sets = {cache}, .use_environment = false}}).value();
+        int runs = 0;
+        const Handler order([&](const Request&, Execution&) { return Response{201, {}, std::to_string(++runs)}; });
+        const auto send = [&](const Operation& operation, std::vector<Header> headers, std::string principal = {}) {
+            const Request request{.content_type = "application/json",
+                                  .body = R"({"order":7})",
+                                  .headers = std::move(headers),
+                                  .principal = std::move(principal)};
+            const Answer answer = engine.run(operation, request, order);
+            EXPECT_TRUE(answer.response.headers.empty());
+            return answer.error ? answer.error->code() : answer.response.body;
+        };
+        const Header ann{"authorization", "Bearer ann"}, bob{"authorization", "Bearer bob"};
+        const Operation own = engine.operation({.operation = "own", .key = "#body.order"}).value();
+        EXPECT_EQ(send(own, {ann}), "1");
+        EXPECT_EQ(send(own, {bob}), "other-credential");
+        EXPECT_EQ(send(own, {}), "other-credential");
+        EXPECT_EQ(send(own, {ann, {"x-hop", "2"}}), "1");
+        EXPECT_EQ(send(own, {ann}, "carol"), "2");
+        EXPECT_EQ(send(own, {bob}, "carol"), "2") << "a known caller may refresh its token";
+        const Operation shared =
+            engine.operation({.operation = "shared", .key = "#body.order", .scope = Scope::shared}).value();
+        EXPECT_EQ(send(shared, {ann}), "3");
+        EXPECT_EQ(send(shared, {bob}), "3");
+    }
+}
+
 }  // namespace
 }  // namespace nebis::http

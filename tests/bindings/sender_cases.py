@@ -29,10 +29,10 @@ TRACING = ("traceparent", "X-Request-Id", "X-B3-TraceId", "X-Amzn-Trace-Id", "se
 class Scene:
     """One request that several senders repeat."""
 
-    def __init__(self, path, note=""):
+    def __init__(self, path, note="", key_length=36):
         self.path = path
         self.body = json.dumps({"order": str(uuid.uuid4()), "note": note})
-        self.key = {"Idempotency-Key": str(uuid.uuid4())} if path.endswith(("/keyed", "/known")) else {}
+        self.key = {"Idempotency-Key": str(uuid.uuid4())[:key_length]} if path.endswith(("/keyed", "/known")) else {}
 
     def send(self, sender):
         """The entry `address` of a sender is the loopback address from which it connects; the others are headers."""
@@ -128,6 +128,24 @@ class Senders(unittest.TestCase):
     def test_a_random_key_is_bound_to_its_credential(self):
         for name in ("Authorization", "X-Api-Key", "X-Badge"):
             self.assert_apart("/keyed", {name: "ann"}, {name: "bob"})
+
+    def test_a_short_key_proves_nothing_about_its_sender(self):
+        site, token = {"Authorization": "Basic c2hvcDpzaG9w"}, {"Authorization": "Bearer app"}
+        elsewhere = {"address": "127.0.0.2"}
+        for owner, other in ((site | {"Cookie": "frontend=ann"}, site | {"Cookie": "frontend=bob"}),
+                             (token | {"Cookie": "frontend=ann"}, token | {"Cookie": "frontend=bob"}),
+                             (site, site | elsewhere), ({}, elsewhere)):
+            with self.subTest(owner=owner, other=other):
+                scene = Scene("/keyed", key_length=15)
+                first = self.assert_fresh(scene.send(owner))
+                self.assert_refused(scene.send(other))
+                self.assert_replay(scene.send(owner), first)
+
+    def test_a_short_key_with_a_token_or_a_known_user_may_be_retried_from_another_network(self):
+        for path, sender in ("/keyed", {"Authorization": "Bearer ann"}), ("/known", {"X-Login": "ann"}):
+            scene = Scene(path, key_length=15)
+            first = self.assert_fresh(scene.send(sender))
+            self.assert_replay(scene.send(sender | {"address": "127.0.0.2"}), first)
 
     def test_the_public_scope_shares(self):
         self.assert_same("/public", {"user-info": "ann", "Cookie": "v=1"},

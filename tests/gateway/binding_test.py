@@ -4,7 +4,7 @@ import contextlib
 import sqlite3
 import time
 
-from support import NEBIS, GatewayTest, eventually, main, route
+from support import NEBIS, RANDOM_KEY, GatewayTest, eventually, main, route
 
 WEB = {"X-Api-Key": "web"}
 NO_CREDENTIAL = "no credential that the gateway recognizes"
@@ -18,7 +18,7 @@ RECORDED_RESPONSE = b'\xe7\x01\x00\x92\x03\x01\x0cContent-Type\x10application/js
 
 class Binding(GatewayTest):
     def assert_apart(self, owner: dict, *others: dict) -> None:
-        key = f"key-{self.service.runs}"
+        key = f"{RANDOM_KEY}-{self.service.runs}"
         with self.subTest(owner):
             first = self.assert_fresh(self.post(key, headers=owner))
             for other in others:
@@ -27,10 +27,18 @@ class Binding(GatewayTest):
             self.assert_problem(self.post(key, b"{}", owner), 422, "mismatch")
 
     def assert_same(self, one: dict, other: dict) -> None:
-        key = f"key-{self.service.runs}"
+        key = f"{RANDOM_KEY}-{self.service.runs}"
         with self.subTest(one):
             first = self.assert_fresh(self.post(key, headers=one))
             self.assert_replay(self.post(key, headers=other), first)
+
+    def test_short_key_with_a_named_credential(self) -> None:
+        self.start(callers={"credential-bound": {"header": "X-Session"}}, trusted_proxies=["127.0.0.1"])
+        ann = {"X-Session": "shared", "Cookie": "frontend=ann"}
+        first = self.assert_fresh(self.post('"checkout-123456"', headers=ann | {"X-Forwarded-For": "192.0.2.1"}))
+        self.assert_replay(self.post("checkout-123456", headers=ann | {"X-Forwarded-For": "192.0.2.2"}), first)
+        self.assert_problem(self.post('"checkout-123456"', headers=ann | {"Cookie": "frontend=bob"}), 409,
+                            "other-credential")
 
     def test_unlisted_credentials(self) -> None:
         for cache in (0, 60000):

@@ -5,7 +5,7 @@ import pty
 import subprocess
 
 from receipt_service import SECRET, Shop, committed
-from support import ENVIRONMENT, HERE, NEBIS, GatewayTest, main
+from support import ENVIRONMENT, HERE, NEBIS, RANDOM_KEY, GatewayTest, main
 from wire import PATIENCE
 
 PROPERTIES = "src/main/resources/application.properties"
@@ -66,9 +66,9 @@ class Init(GatewayTest):
         with open(self.folder / "nebis.yaml", "a") as file:
             file.write("        events: {paths: [/hooks], webhook: {provider: stripe, secret: s}}\n")
         self.launch("--config", "nebis.yaml", "--listen", "127.0.0.1:0")
-        first = self.assert_fresh(self.post(headers={"Cookie": "sid=ada; _dd_s_v2=1"}))
-        self.assert_replay(self.post(headers={"Cookie": "sid=ada; _dd_s_v2=2"}), first)
-        self.assert_problem(self.post(headers={"Cookie": "sid=bob"}), 409, "other-credential")
+        first = self.assert_fresh(self.post(RANDOM_KEY, headers={"Cookie": "sid=ada; _dd_s_v2=1"}))
+        self.assert_replay(self.post(RANDOM_KEY, headers={"Cookie": "sid=ada; _dd_s_v2=2"}), first)
+        self.assert_problem(self.post(RANDOM_KEY, headers={"Cookie": "sid=bob"}), 409, "other-credential")
         self.assert_problem(self.post(target="/hooks"), 401, "unauthenticated")
         self.assert_fresh(self.post(None))
 

@@ -2,7 +2,7 @@
 """The gateway without a configuration file, and its default caller, `credential-bound`."""
 from concurrent.futures import ThreadPoolExecutor
 
-from support import NEBIS, GatewayTest, main, order, route
+from support import NEBIS, RANDOM_KEY, GatewayTest, main, order, route
 from wire import request
 
 ADA, BOB = {"Authorization": "Bearer ada-secret"}, {"Authorization": "Bearer bob-secret"}
@@ -209,16 +209,16 @@ class CredentialBound(GatewayTest):
         for key, name in enumerate(("Cookie", "X-Api-Key")):
             self.assert_fresh(self.post(key, headers={name: "sid=ada"}))
             self.assert_problem(self.post(key, headers={name: "sid=bob"}), 409, "other-credential")
-        first = self.assert_fresh(self.post(headers=ADA | {"Cookie": "theme=dark"}))
-        self.assert_replay(self.post(headers=ADA | {"Cookie": "theme=light"}), first)
+        first = self.assert_fresh(self.post(RANDOM_KEY, headers=ADA | {"Cookie": "theme=dark"}))
+        self.assert_replay(self.post(RANDOM_KEY, headers=ADA | {"Cookie": "theme=light"}), first)
 
     def test_named_cookie(self):
         self.start(callers={"session": {"type": "credential-bound", "cookie": "sid"}},
                    routes={"orders": route(caller="session")})
-        first = self.assert_fresh(self.post(headers={"Cookie": "theme=dark; sid=ada"}))
-        self.assert_replay(self.post(headers={"Cookie": "sid=ada; theme=light"}), first)
+        first = self.assert_fresh(self.post(RANDOM_KEY, headers={"Cookie": "theme=dark; sid=ada"}))
+        self.assert_replay(self.post(RANDOM_KEY, headers={"Cookie": "sid=ada; theme=light"}), first)
         for cookie in ("sid=bob", "xsid=ada"):
-            self.assert_problem(self.post(headers={"Cookie": cookie}), 409, "other-credential")
+            self.assert_problem(self.post(RANDOM_KEY, headers={"Cookie": cookie}), 409, "other-credential")
 
     def test_named_header_for_the_default_route(self):
         self.start(callers={"credential-bound": {"header": "X-Session"}}, credential_secret="s" * 32)

@@ -2,7 +2,7 @@
 """A settled response goes only to its sender, and the log says why another request was refused."""
 import json
 
-from support import NEBIS, GatewayTest, eventually, main, route
+from support import NEBIS, RANDOM_KEY, GatewayTest, eventually, main, route
 
 TOKEN = {"Authorization": "Bearer app"}
 BY_CONTENT = route(caller="credential-bound", key_expression="#body.item")
@@ -118,7 +118,7 @@ class RefusalLog(GatewayTest):
         self.start()
         self.post("k0", headers={"Authorization": "Basic c2l0ZQ==", "Cookie": "_ga=1; sid=1"})
         for user in "hidden1", "hidden2":
-            self.post(user[-1], headers={"Authorization": "Basic c2l0ZQ==", "Cookie": f"Forum={user}"})
+            self.post(RANDOM_KEY + user[-1], headers={"Authorization": "Basic c2l0ZQ==", "Cookie": f"Forum={user}"})
         self.gateway.stop()
         [line] = self.lines(IGNORED)
         self.assertEqual(line["detail"], "POST /orders: Forum")

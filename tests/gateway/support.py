@@ -24,6 +24,7 @@ HERE = Path(__file__).resolve().parent
 ENVIRONMENT = {name: value for name, value in os.environ.items()
                if not name.startswith("NEBIS__") and not name.lower().endswith("_proxy")}
 ORDER = b'{"item":"tea"}'
+RANDOM_KEY = "5f0c7a1e-93b4-4c1d"  # with a shorter key, the whole sender is compared
 
 
 def shuffling_loader(seed: int) -> unittest.TestLoader:

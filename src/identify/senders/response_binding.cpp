@@ -26,7 +26,12 @@ enum class SenderPart : char {
     unfamiliar = 'u',   ///< the same, with the unfamiliar headers in any case; only in older records
     everything = 's',   ///< all that is not known to be harmless, and the client's address
     own_headers = 'o',  ///< covers nothing; says that the key is not one that a call within a process has inherited
+    all_but_address = 'w',  ///< `everything` without the address
+    direct_call = 'd',      ///< covers nothing; says that requests without a sender are compared too
 };
+
+/// The part `w` has a header of its own, because release 0.8.0 would refuse every retry for an unknown part.
+bool is_separate_part(const Header& one) { return one.name == sender_header && one.value.starts_with("w="); }
 
 /// Dubbo's protocol Triple adds the name of the calling application, which is no user's credential.
 bool is_credential_of_call(const Header& one) {
@@ -58,7 +63,10 @@ public:
         }
         if (!is_gateway()) parts.push_back(SenderPart::host);
         if (known) return parts;
-        if (!is_chosen_by_client(key_source, key))
+        const bool is_short = key_source == KeyRule::Kind::header && key.size() < min_random_key_bytes;
+        if (is_short && has_own_credential())
+            parts.insert(parts.end(), {SenderPart::credentials, SenderPart::all_but_address});
+        else if (is_short || !is_chosen_by_client(key_source, key))
             parts.push_back(SenderPart::everything);
         else if (sender_.lacks_named_credential || !is_gateway())
             parts.push_back(SenderPart::credentials);
@@ -103,7 +111,8 @@ public:
             case SenderPart::credentials:
             case SenderPart::unfamiliar:
                 return with_caller(suspected_fields(part == SenderPart::unfamiliar, ignored_cookies));
-            case SenderPart::everything: return with_caller(all_fields());
+            case SenderPart::everything: return with_caller(all_fields(client_address()));
+            case SenderPart::all_but_address: return with_caller(all_fields({}));
             default: return {};
         }
     }
@@ -134,9 +143,15 @@ private:
         return found == headers_.end() ? std::string_view() : base::trim(found->value);
     }
 
+    /// A sender with such a credential may retry from another network. A Basic login may be that of a whole site.
+    bool has_own_credential() const {
+        constexpr std::string_view bearer = "Bearer ";
+        return sender_.has_named_credential ||
+               base::equal_ignoring_case(header("Authorization").substr(0, bearer.size()), bearer);
+    }
+
     /// An expression may copy the key from a header. A short value could equal a header by chance.
     bool is_chosen_by_client(KeyRule::Kind source, std::string_view key) const {
-        constexpr std::size_t min_random_key_bytes = 16;
         if (source == KeyRule::Kind::header || source == KeyRule::Kind::token) return true;
         return key.size() >= min_random_key_bytes && std::ranges::count(headers_, key, &Header::value) > 0;
     }
@@ -184,14 +199,14 @@ private:
         return fields;
     }
 
-    std::vector<BoundField> all_fields() const {
+    std::vector<BoundField> all_fields(std::string_view address) const {
         std::vector<BoundField> fields;
         const auto add = [&](std::string_view name, std::string_view value, bool is_cookie = false) {
             if (!value.empty() && !rule_.is_unbound(name))
                 fields.push_back({FieldRole::unfamiliar, is_cookie, hyphenated(name), value,
                                   is_cookie ? loggable_cookie_name(value) : name});
         };
-        add("X-Forwarded-For", client_address());
+        add("X-Forwarded-For", address);
         for (const auto& [name, value] : headers_) {
             const bool cookies = base::equal_ignoring_case(name, "Cookie");
             if (!cookies && !base::equal_ignoring_case(name, "baggage")) {
@@ -261,6 +276,14 @@ void for_each_part(const Response& stored, const Visit& visit) {
     for (std::string_view rest = header ? std::string_view(header->value) : ""; !rest.empty();)
         if (const std::string_view part = base::next_piece(rest, ','); part.size() >= 2)
             visit(static_cast<SenderPart>(part.front()), part.substr(2));
+    for (const Header& one : stored.headers)
+        if (is_separate_part(one)) visit(SenderPart::all_but_address, std::string_view(one.value).substr(2));
+}
+
+bool has_part(const Response& stored, SenderPart wanted) {
+    bool found = false;
+    for_each_part(stored, [&](SenderPart part, std::string_view) { found = found || part == wanted; });
+    return found;
 }
 
 bool is_binding_header(const Header& one) noexcept {
@@ -274,18 +297,24 @@ std::vector<Header> binding_of(const Request& request, KeyRule::Kind key_source,
     std::vector<Header> binding;
     if (rules.scope == Scope::shared) return binding;
     const SenderFields sender(request, rules);
-    std::string text;
+    std::string text, separate;
+    const auto add_part = [&](SenderPart part, std::string_view digest = {}) {
+        std::string& list = part == SenderPart::all_but_address ? separate : text;
+        list.append(list.empty() ? "" : ",").append({static_cast<char>(part), '='}).append(digest);
+    };
     FieldMarks marks(request.sender->secret);
     for (const SenderPart part : sender.parts(key_source, key)) {
         const std::vector<BoundField> fields = sender.fields(part, ignored_cookies);
-        text.append(text.empty() ? "" : ",").append({static_cast<char>(part), '='}).append(sender.digest(part, fields));
+        add_part(part, sender.digest(part, fields));
         marks.add(fields);
     }
-    if (request.sender->service_call || request.sender->inherited_headers)
-        text.append(text.empty() ? "" : ",").append({static_cast<char>(SenderPart::own_headers), '='});
+    if (request.sender->service_call || request.sender->inherited_headers) add_part(SenderPart::own_headers);
+    if (request.sender->entry_point == Sender::EntryPoint::direct) add_part(SenderPart::direct_call);
     if (!text.empty()) binding.push_back({std::string(sender_header), std::move(text)});
     if (std::string marked = marks.take(); !marked.empty())
         binding.push_back({std::string(sender_header), std::move(marked)});
+    if (!separate.empty() && ignored_cookies != nullptr) ignored_cookies->clear();  // that part has them all
+    if (!separate.empty()) binding.push_back({std::string(sender_header), std::move(separate)});
     if (SpringOwner owner = spring_owner_of(request, rules); !owner.digest.empty())
         binding.push_back({std::string(spring_owner_header), std::move(owner.digest)});
     return binding;
@@ -307,11 +336,24 @@ std::vector<Header> stored_binding(const Response& stored) {
     return binding;
 }
 
-bool is_keyed_by_own_headers(const Response& stored) {
-    bool found = false;
-    for_each_part(stored, [&](SenderPart part, std::string_view) { found = found || part == SenderPart::own_headers; });
-    return found;
+bool is_keyed_by_own_headers(const Response& stored) { return has_part(stored, SenderPart::own_headers); }
+
+Request as_direct_call(const Request& request) {
+    Request call{.headers = request.headers, .principal = request.principal, .tenant = request.tenant};
+    // Its other headers may be those of any transport, as in a call between services.
+    call.sender = std::make_shared<Sender>(
+        Sender{.entry_point = Sender::EntryPoint::direct, .service_call = Sender::ServiceCall{request.tenant}});
+    return call;
 }
+
+bool is_direct_call_with_credential(const Request& request, const SharingRules& rules) {
+    if (request.sender || proxied_form(request) || has_envelope(request) || rules.scope == Scope::shared) return false;
+    if (rules.scope == Scope::caller && !request.principal.empty()) return false;
+    return std::ranges::any_of(request.headers, base::holds_credentials) &&
+           !SenderFields(as_direct_call(request), rules).is_caller_known();
+}
+
+bool is_of_direct_call(const Response& stored) { return has_part(stored, SenderPart::direct_call); }
 
 bool may_receive(const Response& stored, const Request& request, const SharingRules& rules) {
     if (rules.scope == Scope::shared) return true;
@@ -365,7 +407,7 @@ std::vector<FieldDifference> differences_from(const Response& stored, const Requ
     });
     std::vector<std::string_view> values;
     for (const Header& header : stored.headers)
-        if (header.name == sender_header) values.emplace_back(header.value);
+        if (header.name == sender_header && !is_separate_part(header)) values.emplace_back(header.value);
     const bool has_marks = values.size() > 1;
     if (had_fields && !has_marks) return {};
     std::vector<FieldDifference> differences = differing_fields(has_marks ? values[1] : "", marks.take());

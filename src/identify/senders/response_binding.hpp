@@ -42,6 +42,12 @@ std::vector<Header> stored_binding(const Response& stored);
 /// False if the response may be that of a call within a process, stored under the accounts of the outer request.
 bool is_keyed_by_own_headers(const Response& stored);
 
+/// A request of `Engine::run`, gRPC or the C API may have no sender. If it has a credential header and no known caller,
+/// its response is bound all the same. The functions here then take this stand-in for it.
+Request as_direct_call(const Request& request);
+bool is_direct_call_with_credential(const Request& request, const SharingRules& rules);
+bool is_of_direct_call(const Response& stored);
+
 /// Returns whether a request that has a sender may get this stored response.
 bool may_receive(const Response& stored, const Request& request, const SharingRules& rules);
 /// True if the request comes to a C++ server without a caller, and nothing tells whether this response is its own.

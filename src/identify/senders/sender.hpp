@@ -3,12 +3,16 @@
 
 #include "nebis/request.hpp"
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
 
 namespace nebis::identify {
+
+/// A key of this length counts as random, so that only its sender knows it.
+inline constexpr std::size_t min_random_key_bytes = 16;
 
 /// What an entry point knows about the sender of an HTTP request. See response_binding.hpp.
 struct Sender {
@@ -17,6 +21,7 @@ struct Sender {
         gateway,  ///< its request hash binds accounts, hosts and credentials, and its caller check knows no user
         c_api,
         spring,  ///< shares its records with the starter of release 0.3.0, and knows the servlet session
+        direct,  ///< stands in for a request without a sender; see `as_direct_call`
     };
 
     EntryPoint entry_point = EntryPoint::http_library;
@@ -36,6 +41,7 @@ struct Sender {
     std::string secret = {};                ///< `gateway.credential-secret`
     /// The gateway's caller names a header or cookie that the request lacks, so the request hash binds too little.
     bool lacks_named_credential = false;
+    bool has_named_credential = false;
 
     /// A remote procedure call. Another instance of the calling service may repeat it, with other transport headers.
     /// Release 0.6.0 did not see its headers.

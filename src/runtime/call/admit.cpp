@@ -131,8 +131,6 @@ Admission admit(EngineContext& engine, OperationState& operation, const Request&
         admission.identity.keyed = false;
         return admission;
     }
-    if (request.principal.empty() && operation.watches_credentials.load(std::memory_order_relaxed))
-        log_unscoped_credentials(engine, operation, request);
     const bool observes = operation.settings.enforcement == Enforcement::observe;
     const auto refuse_input = [&](Error error) {
         if (!observes) return refuse(std::move(error));

@@ -256,18 +256,6 @@ void log_expired_unknown(const CallContext& context, const BeginOutcome& taken) 
          .detail = "unknown-retention has expired"});
 }
 
-void log_unscoped_credentials(EngineContext& engine, OperationState& operation, const Request& request) {
-    const auto header = std::ranges::find_if(request.headers, base::holds_credentials);
-    if (header == request.headers.end() || !operation.watches_credentials.exchange(false)) return;
-    engine.telemetry->log->write(
-        {.level = telemetry::Level::warn,
-         .message = "a request has credentials but no principal, so its keys are shared with other callers",
-         .operation = *operation.name,
-         .detail = "the request has the header " + header->name,
-         .hint = "set the request's principal, or name the header that identifies the caller, such as "
-                 "`scope-header: Authorization`; set `scope: public` if callers are meant to share keys"});
-}
-
 void log_suspected_noise(EngineContext& engine, const OperationState& operation, const std::string& pointer) {
     engine.telemetry->log->write(
         {.level = telemetry::Level::warn,

@@ -24,8 +24,6 @@ void log_missing_response(const CallContext& context, const Record& record);
 /// its effect, so an operator needs to know.
 void log_expired_unknown(const CallContext& context, const BeginOutcome& taken);
 
-/// Warns once per operation if a request without a principal has a credential header.
-void log_unscoped_credentials(EngineContext& engine, OperationState& operation, const Request& request);
 void log_suspected_noise(EngineContext& engine, const OperationState& operation, const std::string& pointer);
 
 }  // namespace nebis::runtime

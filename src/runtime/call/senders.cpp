@@ -5,6 +5,7 @@
 #include "identify/request_forms.hpp"
 #include "identify/senders/response_binding.hpp"
 #include "identify/senders/sender.hpp"
+#include "runtime/attempt/step_run.hpp"
 #include "runtime/call/parts/answer_builder.hpp"
 
 #include <algorithm>
@@ -62,12 +63,13 @@ void log_ignored_cookies(const EngineContext& engine, const OperationState& oper
 }
 
 std::string other_sender_message(const Request& request) {
-    const bool is_spring = request.sender->entry_point == identify::Sender::EntryPoint::spring;
+    const bool is_spring = request.sender && request.sender->entry_point == identify::Sender::EntryPoint::spring;
     return std::string(
                "This request was already accepted from another sender, credential or account, so it was not executed. "
                "To run both, the service must identify its callers") +
            (is_spring ? ", as with an IdempotentCallerResolver bean in Spring," : ",") +
-           " or get an Idempotency-Key from each. To share responses on purpose, it needs scope: public.";
+           " or get a random Idempotency-Key of 16 or more characters from each. To share responses on purpose, it "
+           "needs scope: public.";
 }
 
 /// True if the message has waited for a record that turned out to be the first origin's.
@@ -91,7 +93,11 @@ std::vector<Header> binding_for(const EngineContext& engine, OperationState& ope
     const bool is_first_origin = request.forms && request.forms->origin && request.forms->origin->name.empty();
     if (is_first_origin || identify::has_endpoint(request, identify::RequestForms::Proxied::Endpoint::plain))
         return {{std::string(identify::first_origin_header), "1"}};
-    if (!request.sender || !identity.keyed) return {};
+    if (!identity.keyed) return {};
+    if (!request.sender) {
+        if (!identify::is_direct_call_with_credential(request, sharing_rules(engine, operation))) return {};
+        return binding_for(engine, operation, identify::as_direct_call(request), identity);
+    }
     std::string ignored_cookies;
     const bool has_warned = operation.warned_of_ignored_cookies.load(std::memory_order_relaxed);
     auto binding = identify::binding_of(request, identity.source, identity.key, sharing_rules(engine, operation),
@@ -103,7 +109,10 @@ std::vector<Header> binding_for(const EngineContext& engine, OperationState& ope
 
 bool is_for_sender(const EngineContext& engine, const OperationState& operation, const Request& request,
                    const Response& stored) {
-    return !request.sender || identify::may_receive(stored, request, sharing_rules(engine, operation));
+    if (request.sender) return identify::may_receive(stored, request, sharing_rules(engine, operation));
+    // A saved request has lost its credentials.
+    if (!identify::is_of_direct_call(stored) || abandoned_record(&request)) return true;
+    return is_for_sender(engine, operation, identify::as_direct_call(request), stored);
 }
 
 void check_sender(EngineContext& engine, OperationState& operation, const Request& request, Answer& answer) noexcept {
@@ -120,7 +129,7 @@ void check_sender(EngineContext& engine, OperationState& operation, const Reques
                 answer.response = {answer.response.status, {}, {}, true};
             return;
         }
-        log_other_sender(engine, operation, request, answer);
+        log_other_sender(engine, operation, request.sender ? request : identify::as_direct_call(request), answer);
         Answer refusal;
         refusal.message = other_sender_message(request);
         refusal.error = Error(ErrorKind::rejected_input, refusal.message).with_code("other-credential");

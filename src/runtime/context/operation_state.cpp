@@ -82,9 +82,7 @@ OperationState::OperationState(config::OperationSettings resolved, identify::Ide
       terms(terms_of(settings)),
       key_header(settings.key_generator ? std::string() : header_of(settings.key)),
       warnings(identifier.warnings()),
-      metrics(counters),
-      watches_credentials(settings.scope == Scope::caller && settings.scope_header.empty() &&
-                          !settings.caller_required) {
+      metrics(counters) {
     metrics.lease_millis.set(terms.lease);
     identify::ParseError unused;  // the settings have been checked
     for (const auto& [field, text] : settings.business_fields)

@@ -88,7 +88,6 @@ public:
     std::vector<std::uint64_t> earlier_first_origins;  ///< for each of `previous_names`; set before `first_origin`
     std::mutex origins_mutex;                          ///< held to set those two
     std::atomic<bool> warned_of_ignored_cookies{false}, warned_of_handler{false}, warned_of_secret{false};
-    std::atomic<bool> watches_credentials;  ///< until the warning about credentials without a principal is written
     /// One limit for each kind of log line, so that a flood of one kind does not hide the others.
     telemetry::LogLimit exception_lines, unknown_exception_lines, unknown_lines, store_lines, sender_lines;
 };

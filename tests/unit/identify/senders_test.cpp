@@ -11,6 +11,7 @@ namespace {
 
 using EntryPoint = Sender::EntryPoint;
 const SharingRules pay{.operation = "pay"};
+constexpr std::string_view random_key = "5f0c7a1e-93b4-4c1d";
 
 Request sent_by(Sender sender) { return {.sender = std::make_shared<Sender>(std::move(sender))}; }
 
@@ -21,7 +22,7 @@ Request spring_request(const std::vector<Header>& headers) {
 }
 
 Response stored_for(const Request& request, KeyRule::Kind source) {
-    return {201, binding_of(request, source, "key", pay), "paid", false};
+    return {201, binding_of(request, source, random_key, pay), "paid", false};
 }
 
 // The expected values in these two tests come from the starter of release 0.3.0.
@@ -92,13 +93,22 @@ TEST(ResponseBinding, keeps_its_stored_form) {
         {.address = "192.0.2.1",
          .headers = std::vector<Header>{
              {"Host", "north.shop.example:443"}, {"X-Workspace-Id", "north"}, {"X-Badge", "7"}, {"Cookie", "v=1"}}});
-    const auto stored = [&](KeyRule::Kind source) { return binding_of(request, source, "key", pay).at(0).value; };
+    const auto stored = [&](KeyRule::Kind source) { return binding_of(request, source, random_key, pay).at(0).value; };
     EXPECT_EQ(stored(KeyRule::Kind::header),
               "a=92927853b6367631085a89c213631eeb,h=200baf0a4b898592b33529e608464aee,"
               "c=8df635604652282a865ac0b2dc0bcb69");
     EXPECT_EQ(stored(KeyRule::Kind::expression),
               "a=92927853b6367631085a89c213631eeb,h=200baf0a4b898592b33529e608464aee,"
               "s=6e86cf64f44ea992c9490de80906b8bc");
+}
+
+TEST(ResponseBinding, a_short_key_with_a_token_adds_a_header_that_release_0_8_skips) {
+    const Request request = sent_by({.headers = std::vector<Header>{{"Authorization", "Bearer ann"}}});
+    const auto binding = binding_of(request, KeyRule::Kind::header, "checkout-1", pay);
+    ASSERT_EQ(binding.size(), 3U);
+    EXPECT_EQ(binding[0], binding_of(request, KeyRule::Kind::header, random_key, pay).at(0));
+    EXPECT_EQ(binding[2].name, binding[0].name);
+    EXPECT_THAT(binding[2].value, testing::StartsWith("w="));
 }
 
 std::string difference(const Response& stored, const std::vector<Header>& headers) {
@@ -135,7 +145,7 @@ TEST(ResponseBinding, a_resolved_response_goes_to_the_spring_sender_that_claimed
     const Request ann = spring_request({{"Authorization", "Bearer ann"}});
     Response resolved{201, {{"Nebis-Resolved", "true"}}, "paid", false};
     EXPECT_FALSE(may_receive(resolved, ann, pay)) << "the claim of release 0.4.0 has no sender";
-    add_binding(resolved, binding_of(ann, KeyRule::Kind::header, "key", pay));
+    add_binding(resolved, binding_of(ann, KeyRule::Kind::header, random_key, pay));
     EXPECT_TRUE(may_receive(resolved, ann, pay));
     EXPECT_FALSE(may_receive(resolved, spring_request({{"Authorization", "Bearer bob"}}), pay));
     EXPECT_FALSE(may_receive(resolved, spring_request({}), pay));

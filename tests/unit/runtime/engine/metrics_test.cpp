@@ -587,8 +587,8 @@ Scrapes deaf_log() {
     const Operation order = engine.operation(policy_of("order")).value();
     engine.run(order, request_with("k"), Counting().handler());
     engine.purge(order, request_with("k"), "a test").value();
-    // The start-up line, the warning about credentials, and the purge.
-    EXPECT_TRUE(eventually([&] { return scrape(engine)["nebis_log_dropped_total"] == 3; }));
+    // The start-up line and the purge.
+    EXPECT_TRUE(eventually([&] { return scrape(engine)["nebis_log_dropped_total"] == 2; }));
     return {scrape(engine)};
 }
 TEST(EngineMetrics, lines_that_the_log_lost_are_counted) { deaf_log(); }
