@@ -16,7 +16,7 @@ struct EraseRequest {
     std::string tenant = {};  ///< empty: the caller has none
     /// Keeps unexpired records without their request and response, so that a retry does not run again. The trace id
     /// remains, and may show the tenant, the caller and the key.
-    bool keep_keys = false;
+    bool keep_keys = true;
     bool dry_run = false;
     std::string actor = {}, source = {}, reason = {};  ///< for the audit log; the reason must not name the caller
     /// Gets the name of the current step and the number of items since its last call, on the calling thread.
@@ -25,8 +25,9 @@ struct EraseRequest {
 
 /// What was erased, or would be in a dry run.
 struct EraseResult {
-    std::size_t deleted = 0;    ///< records
-    std::size_t keys_kept = 0;  ///< records that remain without their request and response
+    std::size_t deleted = 0;     ///< records
+    std::size_t keys_kept = 0;   ///< records that remain without their request and response
+    StoreMillis kept_until = 0;  ///< when the last of those expires
     std::size_t archived = 0, files = 0, causes = 0, summaries = 0;
     std::size_t search_entries = 0;     ///< counted once for each record
     std::vector<std::string> problems;  ///< why data of this caller may remain, each with its remedy

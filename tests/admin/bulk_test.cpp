@@ -50,8 +50,14 @@ TEST_F(BulkTest, ExplainsFilesThatItCannotUse) {
     EXPECT_THAT(codes(paid("order\nSO-1\n", "{order: {{order}}}")), HasSubstr("not valid JSON"));
     EXPECT_EQ(codes(paid("order,sum\nx,1\ny,1\nz,1\nSO-1,1,50\nSO-2")),
               "2:no-record 3:no-record 4:no-record 5:bad-row 6:bad-row");
-    EXPECT_THAT(plan(admin_, paid("order,Status\nSO-1,OK\nSO-2,FAILED\n")).value().warnings,
-                ElementsAre(HasSubstr("'FAILED' and 'OK'")));
+}
+
+TEST_F(BulkTest, RefusesOneOutcomeForRowsWhoseStatusesDiffer) {
+    lose({"SO-1", "SO-2"});
+    EXPECT_THAT(codes(paid("order,Status\nSO-1,OK\nSO-2,FAILED\n")), HasSubstr("'FAILED' and 'OK'"));
+    EXPECT_THAT(codes(paid("order,State\nSO-1,FAILED\nSO-8,OK\n")), HasSubstr("'FAILED' and 'OK'"));
+    EXPECT_THAT(codes(paid("order,State\nSO-1,OK\nSO-2,\n")), HasSubstr("cannot fit all rows"));
+    EXPECT_EQ(codes(paid("order,State\nSO-1,OK\nSO-2,ok\nTotal,\n")), "2:happened 3:happened 4:no-record");
 }
 
 TEST_F(BulkTest, NeverGuessesAnAlteredNumber) {

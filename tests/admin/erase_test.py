@@ -66,7 +66,7 @@ class Erase(StoresTest):
             self.assertIn("private", text, name)
 
         with ThreadPoolExecutor(4) as pool:
-            results = list(pool.map(lambda pair: self.erase(*pair, "--yes"), gateways))
+            results = list(pool.map(lambda pair: self.erase(*pair, "--yes", "--delete-keys"), gateways))
         self.assertEqual([(one["deleted"], one["archived"], one["files"]) for one in results],
                          [(3, 0, 1), (4, 4, 1), (4, 0, 1), (4, 0, 1)])
         for (config, _), self.gateway in gateways.items():
@@ -80,7 +80,7 @@ class Erase(StoresTest):
 
         self.server_command("kill redis")  # without the lock service, the cached response would stay
         self.erase("store0.yaml", CALLERS[0], "--yes", code=6)
-        self.assertEqual(self.erase("store0.yaml", CALLERS[0], "--dry-run")["deleted"], 1)
+        self.assertEqual(self.erase("store0.yaml", CALLERS[0], "--dry-run", "--delete-keys")["deleted"], 1)
 
     def test_kept_keys_stay_blocked(self) -> None:
         config = self.write("shop", SQLITE, seal=SEAL | {"required": True})
@@ -99,7 +99,7 @@ class Erase(StoresTest):
                          (before, []))
 
         with ThreadPoolExecutor(2) as pool:
-            results = [pool.submit(self.erase, config, caller, "--yes", "--keep-keys", code=4, error="or unknown: 1")
+            results = [pool.submit(self.erase, config, caller, "--yes", code=4, error="or unknown: 1")
                        for caller in CALLERS]
         self.assertEqual([result.result()["keys_kept"] for result in results], [1, 1])
         self.assertEqual(self.sql("SELECT count(*) FROM idempotent_record WHERE request_body IS NULL"), [(2,)])
@@ -109,6 +109,16 @@ class Erase(StoresTest):
             self.assertEqual(self.send("k1", caller, "south").json()["for"], "/pay/path-k1")
             self.assert_problem(self.send("open", caller), 409, "outcome-unknown")
         self.assert_runs(6)
+
+    def test_a_live_key_stays_until_the_operator_deletes_it(self) -> None:
+        config = self.write("shop", SQLITE)
+        self.launch("--config", config)
+        self.send("k1", CALLERS[0])
+        self.erase(config, CALLERS[0], "--yes", code=4, error="keys that stay until 20")
+        self.assertEqual(self.send("k1", CALLERS[0]).get("Idempotency-Status"), "done-not-stored")
+        self.assertEqual(self.erase(config, CALLERS[0], "--dry-run", "--keep-keys")["keys_kept"], 1)
+        self.assertEqual(self.erase(config, CALLERS[0], "--yes", "--delete-keys")["deleted"], 1)
+        self.assert_fresh(self.send("k1", CALLERS[0]))
 
 
 if __name__ == "__main__":

@@ -163,8 +163,7 @@ TEST_F(Reconciling, AColumnHasOneNumberFormat) {
 
 TEST_F(Reconciling, ExplainsStatesAndClosingLines) {
     lose_three();
-    EXPECT_THAT(plan(admin_, paid("Reference;State\nSO-1001;PAID\nSO-1002;VOID\n", "paid")).value().warnings,
-                Contains(HasSubstr("'PAID' and 'VOID'")));
+    EXPECT_THAT(codes(paid("Reference;State\nSO-1001;PAID\nSO-1002;VOID\n", "paid")), HasSubstr("'PAID' and 'VOID'"));
     EXPECT_EQ(plan(admin_, statement("No.,Reference\n1,SO-1001\n2,SO-7\n#Total: 2 rows\n")).value().rows.back().value,
               "#Total: 2 rows");
 }

@@ -90,7 +90,7 @@ class OneNode(SearchTest):
         self.assertIn("did-not-happen", json.dumps(api.read("audit")))
         wait_for(lambda: self.nebis("stats", "--config", self.config)["totals"]["replays"], "the figures")
         erased = self.nebis("erase", "--caller", "user-2", "--tenant", "north", "--reason", "asked", "--yes",
-                            "--config", self.config)
+                            "--delete-keys", "--config", self.config)
         self.assertEqual((erased["deleted"], erased["warnings"]), (1, []))
         self.assert_fresh(self.send("first", user="user-2"))
 

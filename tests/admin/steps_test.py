@@ -139,7 +139,7 @@ class Steps(StepsTest):
         self.run_program(NEBIS, "records", "purge", "--operation", "checkout.reserve", "--confirm", "2", "--reason",
                          "tidy", "--config", config)
         self.assertEqual(len(self.records(config, "--operation", "checkout.reserve")), 3)
-        self.run_program(NEBIS, "erase", "--caller", "alice", *REASON, "--config", config)
+        self.run_program(NEBIS, "erase", "--caller", "alice", "--delete-keys", *REASON, "--config", config)
         self.assertEqual({record["fields"]["order"] for record in self.records(config, "--caller", "alice")},
                          {"SO-1001"})
 

@@ -124,9 +124,8 @@ class Workbooks(AdminTest):
                  for name, xml in parts_of(packed.getvalue()).items()}
         for content in (packed.getvalue(), archive(moved)):
             plan = self.plan(content, "--match", "order=Reference", "--body", "paid")
-            self.assertEqual((plan["count"], plan["problems"]), (2, 0))
-            self.assertEqual(plan["warnings"], ["the plan includes rows that are hidden in the workbook: 1; "
-                                                "to leave them out, delete them"])
+            self.assertEqual((plan["count"], plan["problems"]), (1, 1))
+            self.assertIn("hidden in the workbook", json.dumps(plan))
         refusal = self.settle(packed.getvalue(), "--match", "order=Ref").stderr
         self.assertRegex(refusal, r"(?s)'Sheet', 'Codes'.*--sheet")
 

@@ -15,7 +15,7 @@ namespace {
 
 struct EraseFlags : OperatorFlags {
     EraseRequest request;
-    bool yes = false;
+    bool yes = false, accepts_kept_keys = false, deletes_keys = false;
 };
 
 std::vector<Row> erasure_rows(const EraseResult& result) {
@@ -30,7 +30,14 @@ std::vector<Row> erasure_rows(const EraseResult& result) {
 
 const char* erasure_consequence(const EraseRequest& request) {
     return request.keep_keys ? "A kept key's record may show the caller and the key until it expires."
-                             : "A retry of a deleted record's request runs again; --keep-keys prevents that.";
+                             : "A retry of a deleted record's request runs again.";
+}
+
+void report_kept_keys(EraseResult& result, const EraseFlags& flags) {
+    if (result.keys_kept == 0) return;
+    (flags.accepts_kept_keys ? result.warnings : result.problems)
+        .push_back("keys that stay until " + format_time(result.kept_until) + ", so that no retry runs again: " +
+                   std::to_string(result.keys_kept) + "; erase again after that time, or pass --delete-keys");
 }
 
 /// Shows what a dry run finds, and asks. Returns `done` for yes.
@@ -53,6 +60,7 @@ ExitCode confirm_erasure(const Admin& admin, EraseRequest request) {
 
 ExitCode run_erase(const Admin& admin, const EraseFlags& flags) {
     EraseRequest request = flags.request;
+    request.keep_keys = !flags.deletes_keys;
     request.actor = operator_name();
     request.source = "cli";
     request.progress = step_progress();
@@ -62,8 +70,9 @@ ExitCode run_erase(const Admin& admin, const EraseFlags& flags) {
     }
     if (!request.dry_run && !flags.yes)
         if (const ExitCode code = confirm_erasure(admin, request); code != ExitCode::done) return code;
-    const auto result = erase_caller(admin, request);
+    auto result = erase_caller(admin, request);
     if (!result) return report(result.error());
+    report_kept_keys(*result, flags);
     if (flags.json)
         print_line(to_json(*result));
     else
@@ -84,14 +93,17 @@ void add_erase(CLI::App& app, ExitCode& code) {
     CLI::App* const command = add_admin_command(app, "erase", "Erase the data of one caller", flags, &run_erase, code);
     command->add_option("--caller", request.caller, "The caller, as `nebis records show` prints it")->required();
     command->add_option("--tenant", request.tenant, "The caller's tenant, if there is one");
-    command->add_flag("--keep-keys", request.keep_keys, "Keep the keys, so that no retry runs again");
+    CLI::Option* const keep =
+        command->add_flag("--keep-keys", flags->accepts_kept_keys, "Exit with 0 although unexpired keys stay");
+    command->add_flag("--delete-keys", flags->deletes_keys, "Delete those keys too, so that a retry runs again")
+        ->excludes(keep);
     command->add_option("--reason", request.reason, "Why; it goes into the audit log, so do not name the caller");
     command->add_flag("--dry-run", request.dry_run, "Count the data, but change nothing");
     command->add_flag("-y,--yes", flags->yes, "Do not ask for confirmation");
     command->footer(
         "Example:\n"
-        "  nebis erase --caller user-1042 --keep-keys --reason 'ticket 7731'\n\n"
-        "Exit codes: 0 erased, 4 not confirmed or data remains, 6 store or lock unavailable.");
+        "  nebis erase --caller user-1042 --reason 'ticket 7731'\n\n"
+        "Exit codes: 0 erased, 4 not confirmed, or keys or data remain, 6 store or lock unavailable.");
 }
 
 }  // namespace nebis::app

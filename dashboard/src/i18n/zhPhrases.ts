@@ -95,6 +95,7 @@ export const zhPhrases: [RegExp, string][] = [
   [/^requests whose lease has not ended are left out$/, "租约尚未到期的请求不在其中"],
   [/^the business fields of some records cannot be read.*/, "部分记录的业务字段无法读取，请检查加密密钥的配置"],
   [/^the rows were compared .* newest (\d+) .*/, "已完成的记录只比对了最新的 $1 条，请按操作和时间筛选"],
+  [/^the row is hidden in the workbook.*/, "该行在工作簿中被隐藏，请取消隐藏或删除它"],
   [/^all rows get the same .* column ('.*') has both ('.*') and ('.*')$/, "所有行的结果相同，但 $1 列既有 $2 也有 $3"],
   [/^the business field ('.*') is not compared .*/, "业务字段 $1 没有与同名的列比对"],
   [/^('.*') in the archive cannot be read.*/, "无法读取压缩包中的 $1"],

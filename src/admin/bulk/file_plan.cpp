@@ -51,13 +51,13 @@ public:
         planner_.plan.rows.reserve(sheet_.rows.size());
         for (const CsvRow& row : sheet_.rows) {
             Matcher::Match match = matcher.find(row);
-            if (row.is_hidden && !match.records.empty()) ++hidden_rows_;
             if (reconciliation) reconciliation->add(row, match);
             if (auto added = add_row(row, std::move(match)); !added) return added;
         }
         // A pending payment may be the repeat of a voided one.
         for (const auto& [view, line] : skipped_)
             if (!planner_.settles_as_happened(*view)) planner_.dispute(*view, line);
+        if (auto checked = check_status_columns(); !checked) return checked;
         describe();
         if (!reconciliation) return {};
         auto reconciled = reconciliation->finish();
@@ -214,6 +214,12 @@ private:
                       [&](const Row& row) { return row.state == Row::State::unmatched && lines.contains(row.line); });
     }
 
+    bool may_change(const std::vector<const RecordView*>& records) const {
+        return request_.verb == Verb::purge || std::ranges::any_of(records, [](const RecordView* view) {
+                   return !has_known_outcome(*view) || view->has_server_error();
+               });
+    }
+
     Result<void> add_row(const CsvRow& cells, Matcher::Match match) {
         if (cells.line <= sheet_.info.header_line && match.records.empty()) return {};
         Row row{.line = cells.line,
@@ -234,6 +240,8 @@ private:
             return report(Row::State::problem, "bad-row", std::move(flaw));
         if (!match.doubt.empty()) return report(Row::State::problem, match.code, match.doubt);
         if (match.records.empty()) return report(Row::State::unmatched, "no-record", "no record matches");
+        if (cells.is_hidden && may_change(match.records))
+            return report(Row::State::problem, "bad-row", "the row is hidden in the workbook; show it, or delete it");
         const auto outcome = outcome_of(cells);
         if (!outcome && std::ranges::all_of(match.records, [](auto* view) { return has_known_outcome(*view); }))
             return report(Row::State::unchanged, "already-done", "the record is finished already");
@@ -250,13 +258,44 @@ private:
         return planner_.consider(row, *match.records.front(), *outcome, &cells);
     }
 
-    /// One outcome for all rows is probably a mistake if a column has different statuses: its title says so, or it
-    /// repeats a few words.
+    bool is_status_column(std::size_t column) const {
+        const std::string title = folded_name(sheet_.info.columns[column]);
+        constexpr std::array words{"status", "state", "outcome", "result", "状态", "结果"};
+        return std::ranges::any_of(words, [&](const char* word) { return title.ends_with(word); });
+    }
+
+    /// Refuses one outcome for rows whose statuses differ. All rows count, because the only open record may be that of
+    /// the only failed payment.
+    Result<void> check_status_columns() const {
+        if (request_.verb != Verb::settle || !request_.outcome || open_rows_.empty()) return {};
+        for (std::size_t column = 0; column < sheet_.info.columns.size(); ++column) {
+            if (!is_status_column(column)) continue;
+            std::map<std::string, std::string_view> statuses;  // by their folded form
+            const auto add = [&](const CsvRow& row) {
+                const std::string_view cell = bare_cell(row.cell(column));
+                // `outcome_of` compares such a word with the outcome, row by row.
+                const bool is_checked = column == checked_column_ && parse_outcome(cell);
+                statuses.emplace(folded_name(is_checked ? std::string_view(to_string(*request_.outcome)) : cell), cell);
+            };
+            for (const CsvRow* row : open_rows_) add(*row);
+            for (const CsvRow& row : sheet_.rows) {
+                const bool has_status = row.line > sheet_.info.header_line && !bare_cell(row.cell(column)).empty();
+                if (has_status && sheet_.irregularity(row).empty()) add(row);
+            }
+            if (statuses.size() > 1)
+                return bad_input("one outcome cannot fit all rows, because the column " +
+                                     in_quotes(sheet_.name_of(column)) + " has both " +
+                                     in_quotes(statuses.begin()->second) + " and " +
+                                     in_quotes(statuses.rbegin()->second),
+                                 "name it as the outcome column, and map each of its values to an outcome");
+        }
+        return {};
+    }
+
+    /// A column that repeats a few words may be a status under another title.
     void warn_of_ignored_statuses() {
         for (std::size_t column = 0; column < sheet_.info.columns.size(); ++column) {
-            const std::string title = folded_name(sheet_.info.columns[column]);
-            constexpr std::array words{"status", "state", "outcome", "result", "状态", "结果"};
-            const bool titled = std::ranges::any_of(words, [&](const char* word) { return title.ends_with(word); });
+            if (is_status_column(column)) continue;
             std::set<std::string_view> values;
             for (const CsvRow* row : open_rows_) values.insert(bare_cell(row->cell(column)));
             const auto is_word = [](std::string_view value) {
@@ -264,7 +303,7 @@ private:
             };
             const bool repeats_words =
                 values.size() <= 5 && values.size() * 2 <= open_rows_.size() && std::ranges::all_of(values, is_word);
-            if (values.size() > 1 && (titled || repeats_words))
+            if (values.size() > 1 && repeats_words)
                 planner_.plan.warnings.push_back("all rows get the same outcome, although the column " +
                                                  in_quotes(sheet_.name_of(column)) + " has both " +
                                                  in_quotes(*values.begin()) + " and " + in_quotes(*values.rbegin()));
@@ -277,9 +316,6 @@ private:
         info.outcome_column = outcome_column_ ? sheet_.name_of(*outcome_column_) : "";
         for (const std::string& name : sheet_.others.unread)
             planner_.plan.warnings.push_back(in_quotes(name) + " in the archive cannot be read");
-        if (hidden_rows_ > 0)
-            planner_.plan.warnings.push_back("the plan includes rows that are hidden in the workbook: " +
-                                             std::to_string(hidden_rows_) + "; to leave them out, delete them");
         if (request_.verb == Verb::purge) return;
         if (request_.outcome) warn_of_ignored_statuses();
         for (const std::string& field : planner_.candidates.fields())
@@ -296,7 +332,6 @@ private:
     std::optional<std::size_t> outcome_column_;
     std::optional<std::size_t> checked_column_;  ///< has outcomes that must agree with the one for all rows
     std::map<std::string, Outcome> meanings_;
-    std::size_t hidden_rows_ = 0;  ///< those that name a record
     std::vector<const CsvRow*> open_rows_;
     std::vector<std::pair<const RecordView*, std::size_t>> skipped_;  ///< with the line of the skipped row
 };

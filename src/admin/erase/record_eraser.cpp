@@ -111,6 +111,7 @@ Result<void> RecordEraser::keep_key(const Table& table, const Match& match) {
                               : transfer(*table.shard.admin, &TransferSession::replace_record, match.stored, *bare);
     if (!replaced) return replaced.error();
     ++(*replaced ? result_.keys_kept : changed_);
+    if (*replaced) result_.kept_until = std::max(result_.kept_until, match.stored.expire_time);
     return {};
 }
 

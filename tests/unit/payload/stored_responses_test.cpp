@@ -42,7 +42,8 @@ protected:
     /// What the duplicate of a new request gets.
     Answer duplicate(const Engine& engine, const Handler& handler) {
         const Operation operation = engine.operation(policy_of(handler.runner() ? "book" : "pay"), handler).value();
-        const Request request = request_with("key-" + std::to_string(++keys_));
+        Request request = request_with("key-" + std::to_string(++keys_));
+        request.principal = "ann";  // otherwise the digest of its credential takes room too
         EXPECT_EQ(engine.run(operation, request, handler).outcome, Outcome::fresh);
         Answer answer = engine.run(operation, request, handler);
         EXPECT_EQ(answer.outcome, Outcome::replayed);

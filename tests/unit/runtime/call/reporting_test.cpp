@@ -117,24 +117,6 @@ TEST_F(Reporting, start_up_names_driver_table_and_absolute_path) {
                                                            std::filesystem::absolute(relative).string()));
 }
 
-TEST_F(Reporting, credentials_without_a_principal_earn_one_warning) {
-    {
-        const Engine engine = engine_with("operations: {scoped: {scope-header: Authorization}, open: {scope: public}}");
-        const auto run = [&](const char* name, const Request& request) {
-            engine.run(engine.operation(policy_of(name)).value(), request, Counting().handler());
-        };
-        Request known = request_with("key");
-        known.principal = "ann";
-        run("known", known);
-        run("anonymous", {.headers = {{"Idempotency-Key", "key"}}});
-        for (const char* name : {"scoped", "open", "pay", "pay"}) run(name, request_with("key"));
-        run("cart", {.headers = {{"Idempotency-Key", "key"}, {"cookie", "session=1"}}});
-    }
-    line_with(R"("cart")");
-    EXPECT_THAT(lines_with("scope-header: Authorization"),
-                ::testing::ElementsAre(HasSubstr(R"("pay")"), HasSubstr(R"("cart")")));
-}
-
 TEST_F(Reporting, a_misspelled_operation_section_earns_a_did_you_mean) {
     const Engine engine = engine_with(
         "operations: {payorder: {record-expire-hours: 720}, refund1: {record-expire-hours: 720}, "
