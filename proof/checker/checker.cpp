@@ -249,7 +249,7 @@ private:
                 const bool begins = !change.before || change.before->version != now.version;
                 if (begins) {
                     begun = change.moment();
-                    note_step_claim(change);
+                    note_claim(change);
                     if (now.version <= greatest)
                         violation(5, "version " + std::to_string(now.version) + " after " + std::to_string(greatest));
                     greatest = std::max(greatest, now.version);
@@ -275,13 +275,14 @@ private:
         }
     }
 
-    void note_step_claim(const RowChange& change) {
+    void note_claim(const RowChange& change) {
+        // A repeat without an effect does not show that the attempt before it had none.
+        repeats_unknown_ = key_.at_least_once && change.before && !is_final(change.before->status);
         if (!key_.is_step) return;
         const bool had_record = &change != &key_.rows.front() || !key_.forgotten.claims.empty();
         restores_step_ = !change.before && had_record && !tokens_.contains(change.after->version);
-        repeats_unknown_step_ = key_.at_least_once && change.before && !is_final(change.before->status);
     }
-    bool needs_fault_to_be_unknown() const { return key_.steps.empty() && !restores_step_ && !repeats_unknown_step_; }
+    bool needs_fault_to_be_unknown() const { return key_.steps.empty() && !restores_step_ && !repeats_unknown_; }
 
     /// A failover has brought an earlier attempt back, and its resolver finds the effect of the forgotten one.
     bool has_only_later_forgotten_effects(const RowState& now) const {
@@ -448,7 +449,7 @@ private:
     /// The current attempt runs nothing. It brings back the deleted record of a step as UNKNOWN, to be settled.
     bool restores_step_ = false;
     /// The current attempt leaves its step UNKNOWN even if it fails, because the one before may have had the effect.
-    bool repeats_unknown_step_ = false;
+    bool repeats_unknown_ = false;
     std::vector<Violation> violations_;
 };
 

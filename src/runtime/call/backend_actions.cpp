@@ -295,8 +295,9 @@ void Call::apply_begin(Event& event, BeginOutcome& outcome) {
     }
     if (outcome.kind == Kind::acquired || event.ours) {
         resume_.claimed(outcome.attempts);
-        provider_key_.claimed(outcome.attempts);
-        step_.claimed(outcome.kind == Kind::acquired ? outcome.took_over : outcome.attempts != 1);
+        const bool took_over = outcome.kind == Kind::acquired ? outcome.took_over : outcome.attempts != 1;
+        provider_key_.claimed(outcome.attempts, took_over);
+        step_.claimed(took_over);
     }
     if (outcome.kind == Kind::acquired)
         quota_.settle(outcome.attempts == 1);
@@ -397,7 +398,7 @@ protocol::Event Call::found(Result<FindOutcome> outcome) {
             if (!machine_.answered()) ctx_.store().begin_worked();
             quota_.settle(outcome->record->attempts == 1);
             resume_.claimed(outcome->record->attempts);
-            provider_key_.claimed(outcome->record->attempts);
+            provider_key_.claimed(outcome->record->attempts, outcome->record->attempts != 1);
             step_.claimed(outcome->record->attempts != 1);
         }
         answers_.set_record(*std::move(outcome->record), outcome->now);

@@ -54,7 +54,8 @@ bool ProviderKeyPart::prepare_take_over(const BeginOutcome& outcome) {
     return has_read_record_ = true;
 }
 
-void ProviderKeyPart::claimed(std::uint32_t attempts) noexcept {
+void ProviderKeyPart::claimed(std::uint32_t attempts, bool took_over) noexcept {
+    if (!took_over) repeats_unknown_attempt_ = false;
     if (attempts != 0) ctx_.execution.claimed_attempts.store(attempts, std::memory_order_release);
 }
 

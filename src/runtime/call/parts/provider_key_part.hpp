@@ -19,8 +19,9 @@ public:
     void complete(BeginRequest& request) noexcept;
     /// Returns true if the begin must be repeated, to take over the record that it has reported.
     bool prepare_take_over(const BeginOutcome& outcome);
-    /// Takes the count of attempts in the record that this call has claimed.
-    void claimed(std::uint32_t attempts) noexcept;
+    /// Takes the count of attempts in the record that this call has claimed, which may have been freed since it was
+    /// read.
+    void claimed(std::uint32_t attempts, bool took_over) noexcept;
     /// A corrected request has deleted the failed record, whose key the provider may know.
     void renew();
     /// A repeat without an effect does not show that the unknown attempt before it had none.

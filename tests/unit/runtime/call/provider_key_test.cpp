@@ -100,16 +100,16 @@ TEST_F(ProviderKeys, a_failed_repeat_does_not_renew_the_key_of_an_unknown_attemp
 
 TEST_F(ProviderKeys, the_take_over_of_an_expired_lease_keeps_it) {
     Policy policy{.operation = "pay", .key = all_parameters(), .on_unknown = OnUnknown::retry};
-    start(policy);
+    start(policy, "lock-expire-millis: 4000, budget-millis: 2000");
     for (const auto call : {fakes::StoreCall::finish, fakes::StoreCall::renew})
         faults_->add({.call = call, .for_ever = true});
     const std::string sent = attempt(End::pays);
-    ASSERT_EQ(status_in(*engine_, *pay_, payment()), RecordStatus::processing);
     clock_.advance(std::chrono::hours(1));
 
     const Engine cut_off = *engine_;
     engine_ = engine_with("lock-expire-millis: 2000", records_);  // a new instance waits for one lease
     pay_ = engine_->operation(policy).value();
+    ASSERT_EQ(status_in(*engine_, *pay_, payment()), RecordStatus::processing);
     std::string repeated;
     EXPECT_TRUE(test::eventually([&] { return !(repeated = attempt(End::pays)).empty(); }));
     EXPECT_EQ(repeated, sent);
@@ -117,7 +117,7 @@ TEST_F(ProviderKeys, the_take_over_of_an_expired_lease_keeps_it) {
 }
 
 TEST_F(ProviderKeys, a_claim_whose_reply_is_lost_has_the_key_of_its_record) {
-    start({.key = by_order_, .on_unknown = OnUnknown::retry}, "budget-millis: 20000", true);
+    start({.key = by_order_, .on_unknown = OnUnknown::retry}, "lock-expire-millis: 60000, budget-millis: 20000", true);
     const std::string declined = attempt(End::has_no_effect);
     faults_->add({fakes::StoreCall::begin, fakes::StoreFault::Kind::lose_reply});
     const std::string sent = attempt(End::loses_reply);
