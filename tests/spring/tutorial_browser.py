@@ -23,7 +23,7 @@ class Tutorial(PageTest):
         self.wait_for_page()
         self.screenshot("overview")
         self.click("nav a", "Unknown outcomes")
-        self.find("tr", "payout-1")
+        self.find("tr", "payOut.transfer")
         self.screenshot("held")
         self.click("td button", "Happened")
         self.find("dialog", "will not run again")

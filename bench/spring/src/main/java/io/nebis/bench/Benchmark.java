@@ -21,6 +21,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 @Import({Orders.class, OrderController.class, HandWrittenAspect.class})
 public class Benchmark {
     private static final Duration ROUND_TRIP = Duration.ofMillis(1);
+    private static final String WITH_PAYMENTS = "spring.main.sources=" + Payments.class.getName();
 
     public static void main(String[] arguments) {
         Options options;
@@ -44,21 +45,30 @@ public class Benchmark {
         Report report = new Report();
         for (Database database : options.databases()) {
             System.err.println(database.label());
-            try (ConfigurableApplicationContext context = start(database, options, "nebis.connections=native");
+            // The guards also run on the previous release, which refuses a step in a transaction.
+            boolean pays = Payments.CONTESTANTS.stream().anyMatch(options::includes);
+            try (ConfigurableApplicationContext context = pays
+                            ? start(database, options, "nebis.connections=native", WITH_PAYMENTS)
+                            : start(database, options, "nebis.connections=native");
                     ConfigurableApplicationContext bridged = start(database, options, "nebis.connections=application");
                     ConfigurableApplicationContext virtual = start(database, options, "nebis.connections=native",
                             "spring.threads.virtual.enabled=true")) {
                 JdbcTemplate jdbc = context.getBean(JdbcTemplate.class);
                 database.schema().forEach(jdbc::execute);
                 Orders orders = context.getBean(Orders.class);
-                Contest contest =
-                        new Contest(orders, bridged.getBean(Orders.class), portOf(context), portOf(virtual), jdbc);
+                Payments payments = pays ? context.getBean(Payments.class) : null;
+                Contest contest = new Contest(orders, bridged.getBean(Orders.class), payments, portOf(context),
+                        portOf(virtual), jdbc);
                 SingleCaller caller = new SingleCaller(contest, jdbc, options);
                 // Bytes are counted first, while the tables have no free space. Times are taken last, on compiled code.
                 if (options.includes(SingleCaller.NAME) && database == Database.POSTGRES) {
                     SingleCaller.Usage own = caller.usage(orders::unprotected);
                     report.addUsage(database, caller.usage(orders::starter).minus(own),
                             caller.usage(orders::byHand).minus(own));
+                }
+                if (pays && database == Database.POSTGRES) {
+                    report.addCommits(database, Payments.EXTERNAL, caller.usage(payments::external));
+                    report.addCommits(database, Payments.STEP, caller.usage(payments::withStep));
                 }
                 report.add(database, contest.run(options));
                 if (options.includes(SingleCaller.NAME)) {

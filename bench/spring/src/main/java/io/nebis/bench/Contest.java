@@ -25,15 +25,18 @@ final class Contest {
     private final Orders orders;
     /** The same methods, in an application whose engine uses the application's connections. */
     private final Orders bridged;
+    /** Null if no contestant needs it. */
+    private final Payments payments;
     private final int port;
     /** Of the same controller, in an application whose requests run on virtual threads. */
     private final int virtualPort;
     private final JdbcTemplate jdbc;
     private final LongAdder created = new LongAdder();
 
-    Contest(Orders orders, Orders bridged, int port, int virtualPort, JdbcTemplate jdbc) {
+    Contest(Orders orders, Orders bridged, Payments payments, int port, int virtualPort, JdbcTemplate jdbc) {
         this.orders = orders;
         this.bridged = bridged;
+        this.payments = payments;
         this.port = port;
         this.virtualPort = virtualPort;
         this.jdbc = jdbc;
@@ -47,6 +50,8 @@ final class Contest {
         contestants.put("fresh-bridge", fresh(bridged::starter));
         contestants.put("fresh-one-commit", fresh(orders::oneCommit));
         contestants.put("fresh-one-commit-bridge", fresh(bridged::oneCommit));
+        contestants.put(Payments.EXTERNAL, fresh(order -> payments.external(order)));
+        contestants.put(Payments.STEP, fresh(order -> payments.withStep(order)));
         contestants.put("http-by-hand", fresh(new HttpOrders(port, "/by-hand")));
         contestants.put("http", fresh(new HttpOrders(port, "/starter")));
         contestants.put("http-layered", fresh(new HttpOrders(port, "/layered")));

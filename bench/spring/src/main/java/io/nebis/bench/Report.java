@@ -75,6 +75,11 @@ final class Report {
         addMedian(prefix(database) + "by-hand-bytes", "bytes", List.of(byHand.bytes()));
     }
 
+    /** These include the commit of the application's transaction. */
+    void addCommits(Database database, String contestant, SingleCaller.Usage usage) {
+        addMedian(prefix(database) + contestant + "-commits", "commits", List.of(usage.commits()));
+    }
+
     void addTimes(Database database, SingleCaller.AddedMillis local, SingleCaller.AddedMillis remote) {
         String prefix = prefix(database);
         addMedian(prefix + "added", "ms", local.starter());

@@ -399,7 +399,11 @@ abstract class OrderCases extends Fixture {
     @Test
     void theCallbackFinishesAnOrderThatNobodyRetries() throws Exception {
         interrupt(() -> orders.placeWithCallback(key));
+        afterTheCharge(() -> rollBack("placed"));
         Shop.callback = request -> AbandonedAction.RESUME;
+        operator.ask(operator.unfinished(null).entries().get(0), "test", "its first resume rolls back");
+        await().atMost(Duration.ofMinutes(2)).until(() -> !operator.unfinished(null).entries().isEmpty()
+                && outside.queryForObject("SELECT max(attempts) FROM step_record", int.class) > 1);
         askTheCallback();
         assertReplays(() -> orders.placeWithCallback(key));
     }

@@ -26,6 +26,7 @@ class OrderTest extends ShopFixture {
     @Test
     void noCrashDoublesOrLosesAnOrderOrItsPayment() {
         crashTest.of(key -> send(order("ann", key, "visa"))).anotherUser(key -> send(order("bob", key, "visa")))
+                .onDeath(key -> jdbc.update("UPDATE products SET cents = cents + 1"))
                 .effect("orders", () -> statuses().size())
                 .effect("charges", () -> provider.amounts("charges").size())
                 .effect("paid", () -> Collections.frequency(statuses(), "PAID"))
@@ -33,9 +34,9 @@ class OrderTest extends ShopFixture {
     }
 
     @Test
-    void noCrashLeavesADeclinedOrderOpen() {
+    void noCrashLeavesADeclinedOrder() {
         crashTest.of(key -> send(order("ann", key, "blocked")))
-                .unchanged("open", () -> number("SELECT COUNT(*) FROM orders WHERE status <> 'CANCELLED'"))
+                .unchanged("orders", () -> statuses().size())
                 .forbidOperator().verify();
     }
 
@@ -55,7 +56,7 @@ class OrderTest extends ShopFixture {
         assertThat(send(order("ann", "first", "blocked"))).isEqualTo(declined);
         assertThat(send(order("ann", "first", "visa")).data()).isEqualTo("mismatch");
         assertThat(send(order("ann", "second", "visa")).code()).isEqualTo(200);
-        assertThat(statuses()).containsExactlyInAnyOrder("CANCELLED", "PAID");
+        assertThat(statuses()).containsExactly("PAID");
     }
 
     @Test

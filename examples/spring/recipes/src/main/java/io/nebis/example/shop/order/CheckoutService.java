@@ -1,34 +1,35 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.example.shop.order;
 
-import io.nebis.example.shop.payment.Declined;
 import io.nebis.example.shop.payment.PaymentService;
 import io.nebis.spring.Idempotent;
+import io.nebis.spring.Idempotent.Effects;
+import java.util.UUID;
 import org.springframework.stereotype.Service;
+import org.springframework.transaction.annotation.Transactional;
 
 @Service
 class CheckoutService {
-    private final OrderService orders;
+    private final OrderMapper orders;
+    private final Prices prices;
     private final PaymentService payments;
 
-    CheckoutService(OrderService orders, PaymentService payments) {
+    CheckoutService(OrderMapper orders, Prices prices, PaymentService payments) {
         this.orders = orders;
+        this.prices = prices;
         this.payments = payments;
     }
 
     // [place]
-    @Idempotent(bizType = "placeOrder", keyFromHeader = "Idempotency-Key",
-            steps = {"create", "charge", "confirm", "cancel"}, onAbandoned = "resume")
+    @Transactional
+    @Idempotent(bizType = "placeOrder", effects = Effects.DATABASE, keyFromHeader = "Idempotency-Key",
+            steps = {"price", "charge"}, onAbandoned = "resume")
     public Order place(String userId, Cart cart) {
-        Order order = orders.create(userId, cart);
-        try {
-            String paymentId = payments.charge(cart.cardId(), order.cents());
-            orders.confirm(order.id(), paymentId);
-            return order;
-        } catch (Declined declined) {
-            orders.cancel(order.id());
-            throw declined;
-        }
+        Order order = new Order(UUID.randomUUID().toString(), prices.of(cart.sku()));
+        orders.insert(order, userId, cart.sku());
+        String paymentId = payments.charge(cart.cardId(), order.cents());
+        orders.confirm(order.id(), paymentId);
+        return order;
     }
     // [/place]
 }

@@ -16,7 +16,4 @@ interface OrderMapper {
 
     @Update("UPDATE orders SET status = 'PAID', payment_id = #{paymentId} WHERE id = #{id}")
     void confirm(String id, String paymentId);
-
-    @Update("UPDATE orders SET status = 'CANCELLED' WHERE id = #{id}")
-    void cancel(String id);
 }

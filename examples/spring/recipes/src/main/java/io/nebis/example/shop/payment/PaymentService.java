@@ -19,13 +19,13 @@ public class PaymentService {
     @IdempotentStep(value = "charge", effects = Effects.EXTERNAL,
             finalExceptions = Declined.class, settings = "on-unknown=retry")
     public String charge(String cardId, long cents) {
-        return provider.charge(IdempotentContext.current().attempt().key(), cardId, cents);
+        return provider.charge(IdempotentContext.current().providerKey(), cardId, cents);
     }
     // [/charge]
 
     @IdempotentStep(value = "payBack", effects = Effects.EXTERNAL,
             finalExceptions = Declined.class, settings = "on-unknown=retry")
     public String payBack(String paymentId, long cents) {
-        return provider.refund(IdempotentContext.current().attempt().key(), paymentId, cents);
+        return provider.refund(IdempotentContext.current().providerKey(), paymentId, cents);
     }
 }
