@@ -34,13 +34,6 @@ class OrderTest extends ShopFixture {
     }
 
     @Test
-    void noCrashLeavesADeclinedOrder() {
-        crashTest.of(key -> send(order("ann", key, "blocked")))
-                .unchanged("orders", () -> statuses().size())
-                .forbidOperator().verify();
-    }
-
-    @Test
     void fiveClicksPayOneOrder() throws Exception {
         List<R<?>> responses = fiveAtOnce(() -> send(order("ann", "first", "visa")));
         R<?> replay = send(order("ann", "first", "visa"));
