@@ -165,7 +165,8 @@ ExitCode settle_record(const Admin& admin, const bulk::Request& request, const A
     const auto consequence = [&](const RecordView& view) -> std::string {
         if (view.parent) return consequence_for_step(view, flags);
         if (flags.did_not_happen)
-            return "The next retry runs the request again. Be sure that the first one cannot still happen.";
+            return "The next retry runs the request again. Be sure that the first one cannot still happen. "
+                   "Nebis sends no retry itself, so have a webhook delivered again.";
         if (response.tombstone) return "Retries learn that the request is done, but get no response.";
         return "Retries get status " + std::to_string(response.status) + " and a body of " +
                std::to_string(response.body.size()) + " bytes.";

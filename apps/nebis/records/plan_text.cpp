@@ -134,7 +134,7 @@ void print_bulk_plan(std::FILE* out, const bulk::Plan& plan) {
     std::fprintf(out, "Plan: %s\n", number_of(plan.count, "record").c_str());
     print_count(out, plan.happened, "happened: retries get the response");
     print_count(out, plan.refused, "refused: retries get the refusal");
-    print_count(out, plan.did_not_happen, "did not happen: retries run again");
+    print_count(out, plan.did_not_happen, "did not happen: retries run again; have webhooks delivered again");
     if (plan.verb == bulk::Verb::purge)
         print_count(out, plan.count, "to purge: retries run again, and may repeat the effect");
     if (plan.verb == bulk::Verb::ask) print_count(out, plan.count, "to ask the resolver about");

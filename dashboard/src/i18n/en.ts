@@ -432,7 +432,7 @@ export const en = {
     follows: {
       happened: "The request will not run again. Every retry gets the response below.",
       "did-not-happen":
-        "The next retry runs the request again. If the first attempt did take effect, or still can, the effect happens twice.",
+        "The next retry runs the request again. If the first attempt did take effect, or still can, the effect happens twice. Nebis sends no retry itself, so have a webhook delivered again.",
       refused: "The request will not run again. Every retry is refused with the status and message below.",
       acknowledge: "The record leaves the list. Nebis undoes nothing, and retries keep getting the same answer.",
       "accept-difference":
@@ -608,7 +608,7 @@ export const en = {
       "These records and their stored responses are deleted for good. The next request with one of their keys runs as a new one, so its effect may happen twice.",
     openRisk: "Your selection includes unknown or running requests, which may have taken effect. Settle them instead.",
     retryRisk:
-      "The requests that did not happen run again when they are retried. If one did take effect, or still can, its effect happens twice.",
+      "The requests that did not happen run again when they are retried. If one did take effect, or still can, its effect happens twice. Nebis sends no retry itself, so have webhooks delivered again.",
     typeCount: (count: string) => `Type ${count} to confirm`,
     records: (count: string) => (count === "1" ? "1 record" : `${count} records`),
     confirm: {

@@ -410,7 +410,8 @@ export const zh: Messages = {
     },
     follows: {
       happened: "该请求不会再次执行。每次重试都会得到下面的应答。",
-      "did-not-happen": "下一次重试会重新执行该请求。如果第一次执行其实已生效，或仍可能生效，就会生效两次。",
+      "did-not-happen":
+        "下一次重试会重新执行该请求。如果第一次执行其实已生效，或仍可能生效，就会生效两次。Nebis 不会自己重试，webhook 需要由发送方重新投递。",
       refused: "该请求不会再次执行。每次重试都会被拒绝，并得到下面的状态码和说明。",
       acknowledge: "该记录将从列表中移除。Nebis 不会撤销任何操作，重试得到的应答不变。",
       "accept-difference":
@@ -603,7 +604,8 @@ export const zh: Messages = {
     rowsRepaired: "数据已补齐，包括这些记录",
     purgeRisk: "这些记录及其保存的应答将被永久删除。带有这些键的下一个请求会作为新请求执行，因此可能生效两次。",
     openRisk: "所选范围包含结果未知或仍在执行的请求，它们可能已经生效。请改用裁定。",
-    retryRisk: "裁定为未生效的请求会在重试时重新执行。如果它其实已生效，或仍可能生效，就会生效两次。",
+    retryRisk:
+      "裁定为未生效的请求会在重试时重新执行。如果它其实已生效，或仍可能生效，就会生效两次。Nebis 不会自己重试，webhook 需要由发送方重新投递。",
     typeCount: (count) => `输入 ${count} 以确认`,
     records: (count) => `${count} 条记录`,
     confirm: {
