@@ -103,6 +103,14 @@ class Mysql(Cases, support.Package):
         self.assertEqual(self.post(then="sql", sql="CREATE TABLE report (n int)").status, 500)
         self.assert_outcome("unsigned", 1)
 
+    def test_a_write_to_a_table_without_transactions_is_refused(self):
+        self.sql("CREATE TABLE lasting (n int) ENGINE = MyISAM")
+        self.service.kill()
+        self.service.start()
+        self.service.await_ready()
+        self.assert_refused("Convert the table to InnoDB", then="sql", sql="INSERT INTO lasting VALUES (1)")
+        self.assertFalse(self.sql("SELECT n FROM lasting"))
+
     def test_nothing_commits_after_a_caught_deadlock(self):
         def buy(row):
             client = copy.copy(self)

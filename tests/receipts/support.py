@@ -108,10 +108,10 @@ class Package(Protocol):
         for status in 201, 400:
             self.assert_refused("ReceiptError", then="caught-sql", sql="ROLLBACK", status=status)
 
-    def test_a_handler_for_every_path_runs_with_a_warning(self):
+    def test_a_handler_for_every_path_is_refused(self):
         headers = self.headers("run", "PATCH", self.attempt, "/any/path")
-        self.assertEqual(self.send("PATCH", f"{suite.BASE}run?name={self.name}", headers).status, 201)
-        self.assert_outcome("committed", 1)
+        self.assertEqual(self.send("PATCH", f"{suite.BASE}run?name={self.name}", headers).status, 500)
+        self.assert_outcome("closed", 0)
         self.assert_logged("serves every path")
 
     def test_the_same_words_are_allowed_elsewhere(self):

@@ -10,7 +10,7 @@ from asgiref.sync import iscoroutinefunction
 from django.db import OperationalError, connections, transaction
 
 from .catalog import Catalog
-from .entry import ReceiptError, name_of, warn_once
+from .entry import ReceiptError, name_of
 from .options import Options, database_alias
 from .statements import ENDING, WRITING, Kind, readings_of, text_of
 from .table import MYSQL_DEADLOCK
@@ -87,8 +87,8 @@ class StatementGuard:
             raise self._refuse("A request with a receipt must not begin or end a transaction in SQL. "
                                "Use transaction.atomic(), or WatchingMiddleware.")
         if Kind.LASTING in kinds:
-            warn_once("A request has written to a table without transactions, such as a MyISAM table. A retry repeats "
-                      "that write. Convert the table to InnoDB, or use WatchingMiddleware.")
+            raise self._refuse("A retry would repeat this write to a table without transactions, such as a MyISAM "
+                               "table. Convert the table to InnoDB, or use WatchingMiddleware.")
         if self.lost_deadlock or (connection.vendor == "sqlite" and not connection.connection.in_transaction):
             # A database error, because Django expects one if it cannot return to a savepoint.
             raise OperationalError("The request's transaction has ended, so this statement would have no receipt.")

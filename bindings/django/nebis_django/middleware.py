@@ -8,7 +8,7 @@ from django.http import HttpRequest, HttpResponseBase
 
 from .catalog import catalog_of
 from .declarations import declaration_of
-from .entry import HAS_RECEIPT, OMISSIONS, Entry, ReceiptError, logger, name_of, serves_every_path, warn_once
+from .entry import HAS_RECEIPT, OMISSIONS, Entry, ReceiptError, logger, name_of, serves_every_path
 from .guards import guarded_statements, require_one_transaction
 from .kept_parts import kept_parts
 from .table import Table
@@ -22,8 +22,8 @@ class ReceiptMiddleware(Entry):
         if HAS_RECEIPT not in request.META:
             return
         if serves_every_path(request, view):
-            warn_once(f"The view {name_of(view)} serves every path, so a version without the middleware would run it "
-                      "without a receipt, and a retry could run it again. Give it a narrower pattern.")
+            raise ReceiptError(f"The view {name_of(view)} serves every path, so a version without the middleware would "
+                               "run it without a receipt, and a retry could run it again. Give it a narrower pattern.")
         if declaration_of(request, view, self.options):
             raise ReceiptError(f"The view {name_of(view)} declares its effects, which needs WatchingMiddleware in "
                                "place of ReceiptMiddleware. It was not called.")

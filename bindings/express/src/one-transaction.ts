@@ -62,7 +62,8 @@ export function receipts(app: Application, pool: Pool, options: Options = {}): R
       const passesOn = handler.length > 2; // middleware and routers take `next`
       const wrapped: typeof handler = (req, res, next) => {
         if (!passesOn && requestsWithReceipts.has(req) && servesEveryPath(app, req.method ?? "", wrapped)) {
-          requests.reports.once(wrapped, SERVES_EVERY_PATH);
+          next(new ReceiptError(SERVES_EVERY_PATH));
+          return;
         }
         requests.runHandler(req, res, next, (leave) => handler(req, res, leave)).catch(next);
       };
