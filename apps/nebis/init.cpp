@@ -45,12 +45,9 @@ std::string first_caller(const InitFlags& flags) {
            "          # cookie: sid\n";
 }
 
-/// `--receipts` without paths applies to the default route. Without that flag, the route is a comment.
+/// Without `--receipts`, the route is a comment.
 std::string receipts_route(const InitFlags& flags) {
     const std::string receipts = R"(receipts: {secret: "${NEBIS_RECEIPTS_SECRET}"})";
-    if (flags.receipts && flags.receipt_paths.empty())
-        return "          # The service needs a middleware with the same secret: docs/guide/receipts.md\n          " +
-               receipts + "\n";
     std::string paths;
     for (const std::string& path : flags.receipt_paths) paths += (paths.empty() ? "" : ", ") + yaml_string(path);
     const std::string indent = paths.empty() ? "        # " : "        ";
@@ -165,13 +162,12 @@ struct InitKind {
 };
 
 ExitCode run_init(const InitKind& kind, InitFlags flags) {
+    if (flags.receipts && flags.receipt_paths.empty())
+        return report(Error(ErrorKind::misconfigured, "--receipts needs paths", {},
+                            "name those on which the service writes receipts, as in --receipts /orders"));
     if (const auto checked = check_init_flags(flags); !checked) return report(checked.error());
     const bool is_interactive = !flags.print && isatty(STDIN_FILENO) != 0 && isatty(STDERR_FILENO) != 0;
     if (flags.needs_credential() && is_interactive && ::access(kind.file, F_OK) != 0) ask_for_credential(flags);
-    if (flags.receipts && flags.receipt_paths.empty())
-        print_note(
-            "nebis: warning: receipts are on for every path, and the watching form refuses one that declares no "
-            "effects; name the paths, as in --receipts /orders");
     const std::string text = kind.text(flags), file = kind.file;
     if (flags.print) {
         print_line(text.substr(0, text.size() - 1));

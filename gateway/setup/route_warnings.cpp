@@ -44,20 +44,11 @@ private:
 
     void review_protection(const Route& route) {
         const std::string key = "routes." + route.name;
-        const bool is_public = route.has_caller("public");
-        const bool keeps_failures =
-            !route.receipts && route.presentation->certainty({.status = 500}) == Certainty::done;
         if (route.receipts && !gateway_.has(key + ".paths"))
-            warn(key,
-                 "the route has receipts and no `paths`, so it covers handlers that are not prepared for them, and "
-                 "bypasses the path rules of any proxy in front of the service",
-                 "list the paths that write receipts in a route of their own");
-        if (!route.webhook && !route.dtm && (is_public || keeps_failures) && looks_like_webhook(route))
-            warn(key,
-                 std::string("this looks like a webhook route without `webhook`: ") +
-                     (keeps_failures ? "a 500 would be replayed to every redelivery"
-                                     : "a forged request could claim an event id"),
-                 "set webhook.provider and webhook.secret; see docs/guide/webhooks.md");
+            gateway_.refuse(key + ".receipts",
+                            "needs `paths`, because its requests bypass the path rules of any proxy behind the gateway",
+                            "list the paths that write receipts, or write `paths: [/**]` if no such proxy guards one");
+        if (!route.webhook && !route.dtm && looks_like_webhook(route)) review_unverified_webhook(route);
         if (route.webhook && (!route.enabled || route.observes || route.enforce_percent == 0))
             warn(key, "the route is not enforced, so deliveries with a wrong signature reach the service",
                  "set `enforcement: enforce`, or check signatures in the service");
@@ -81,12 +72,27 @@ private:
             warn(key, "`scope: public` replays a response to every caller", "set `scope: caller` on the route");
     }
 
+    void review_unverified_webhook(const Route& route) {
+        const std::string key = "routes." + route.name;
+        const bool keeps_failures = !route.receipts && !gateway_.has(key + ".keep-statuses") &&
+                                    route.presentation->certainty({.status = 500}) == Certainty::done;
+        if (keeps_failures && (route.has_caller("public") || route.has_caller("credential-bound")))
+            gateway_.refuse(key,
+                            "looks like a webhook route without `webhook`, so a 500 would be replayed to every "
+                            "redelivery, and its event lost",
+                            "set `webhook`, or `unknown-statuses: [500]`, which keeps the route's records; if it takes "
+                            "no webhooks, set `keep-statuses: [500]`");
+        if (route.has_caller("public"))
+            warn(key, "this looks like a webhook route without `webhook`: a forged request could claim an event id",
+                 "set webhook.provider and webhook.secret; see docs/guide/webhooks.md");
+    }
+
     bool looks_like_webhook(const Route& route) const {
         if (base::equal_ignoring_case(route.key_header, "Idempotency-Key")) return false;
         std::string text = route.name + " " + route.key_header + " " + setting(route, "key-expression");
         for (const PathPattern& path : route.paths) text += path.text();
         std::ranges::transform(text, text.begin(), base::lower);
-        const auto words = {"hook", "callback", "notify", "svix", "github-delivery", "event-id"};
+        const auto words = {"hook", "callback", "notify", "svix", "github-delivery", "x-shopify"};
         return std::ranges::any_of(words, [&](const char* word) { return text.find(word) != std::string::npos; });
     }
 

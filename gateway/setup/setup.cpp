@@ -102,9 +102,9 @@ void reserve_questions(const Section& gateway, Setup& setup) {
             for (const std::string& base : route.receipts->possible_bases()) setup.private_paths.add_receipts(base);
         const std::string key = "routes." + route.name + ".resolver-url";
         if (!route.protects || !gateway.has(key)) continue;
-        if (setup.private_paths.add_resolver(route, gateway.text(key), setup.upstreams)) continue;
-        const Error open = gateway.configuration().error_at("gateway." + key, "clients can reach this resolver");
-        setup.warnings.push_back(open.message() + "; give it a path of its own, without a query");
+        if (!setup.private_paths.add_resolver(route, gateway.text(key), setup.upstreams))
+            gateway.refuse(key, "clients can reach this resolver, and read what it knows of other users' requests",
+                           "give it a path of its own without a query, or a port of its own");
     }
 }
 

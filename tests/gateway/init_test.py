@@ -47,19 +47,15 @@ class Init(GatewayTest):
             self.gateway.stop()
             (self.folder / "nebis.yaml").unlink()
 
-    def test_receipts_are_on_the_named_paths_or_else_on_all(self):
-        for paths, expected in (([], ["/pay", "/staff", "/orders/7", "/a"]),
-                                (["/pay,/orders/{id}", "/a"], ["/pay", "/orders/7", "/a"])):
-            shop = self.service.handler = Shop()
-            printed = self.init("gateway", "--upstream", self.service.url, "--receipts", *paths)
-            self.assertEqual("receipts are on for every path" in printed, not paths)
-            self.launch("--config", "nebis.yaml", "--listen", "127.0.0.1:0",
-                        environment={"NEBIS_RECEIPTS_SECRET": SECRET})
-            for target in "/pay", "/staff", "/orders/7", "/a":
-                self.post(f"{len(paths)}{target}", target=target)
-            self.assertEqual([run.get("Nebis-Receipt-Path") for run in shop.runs], expected)
-            self.gateway.stop()
-            (self.folder / "nebis.yaml").unlink()
+    def test_receipts_are_only_on_the_named_paths(self):
+        refused = self.run_program(NEBIS, "init", "gateway", "--upstream", self.service.url, "--receipts")
+        self.assertEqual((refused.returncode, "needs paths" in refused.stderr), (5, True))
+        shop = self.service.handler = Shop()
+        self.init("gateway", "--upstream", self.service.url, "--receipts", "/pay,/orders/{id}", "/a")
+        self.launch("--config", "nebis.yaml", "--listen", "127.0.0.1:0", environment={"NEBIS_RECEIPTS_SECRET": SECRET})
+        for target in "/pay", "/staff", "/orders/7", "/a":
+            self.post(target, target=target)
+        self.assertEqual([run.get("Nebis-Receipt-Path") for run in shop.runs], ["/pay", "/orders/7", "/a"])
 
     def test_a_named_credential_and_a_further_route(self):
         self.assertNotIn("name your users", self.init("gateway", "--upstream", self.service.url, "--cookie", "sid"))

@@ -158,7 +158,7 @@ class Closing(ReceiptTest):
         self.assertEqual(self.shop.closes, [])
 
     def test_webhook_runs_until_it_has_committed(self) -> None:
-        self.start(routes={"events": {"webhook": {"provider": "token", "secret": SECRET}} | RECEIPTS})
+        self.start(routes={"events": {"paths": "/**", "webhook": {"provider": "token", "secret": SECRET}} | RECEIPTS})
         self.shop.mishap(None, 500)
         self.shop.mishap(committed(body=None), 500)
         self.assertEqual([self.post(headers={"Authorization": SECRET}).status for _ in range(3)], [500, 200, 200])
@@ -297,11 +297,11 @@ class Setup(ReceiptTest):
         self.start(store="sqlite", routes={"orders": route("/Shop/orders/**", **RECEIPTS)})
         self.assert_recovered(self.post(target="/Shop/orders/7"))
 
-    def test_receipts_without_paths_get_a_warning(self) -> None:
-        for settings, warns in ({"caller": "public"}, True), (route(), False):
+    def test_receipts_without_paths_are_refused(self) -> None:
+        for settings, code in ({"caller": "public"}, 5), (route(), 0), (route("/**"), 0):
             self.configure(routes={"orders": settings | RECEIPTS})
             result = self.run_program(NEBIS, "gateway", "-t", "--config", "nebis.yaml")
-            self.assertEqual((result.returncode, "receipts and no `paths`" in result.stderr), (0, warns))
+            self.assertEqual((result.returncode, "needs `paths`" in result.stderr), (code, code != 0))
 
     def test_observe_mode_sends_plain_requests(self) -> None:
         self.start_shop(enforcement="observe")

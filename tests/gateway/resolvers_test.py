@@ -80,12 +80,11 @@ class Resolvers(WebhookTest):
         self.start(routes={"orders": route(resolver_url=self.serve().url + "/orders")})
         self.assert_fresh(self.post(), 502)
 
-    def test_start_says_what_a_resolver_cannot_do(self) -> None:
-        def warnings(**settings: object) -> str:
-            self.configure(routes={"orders": route(**settings)})
-            return self.run_program(NEBIS, "gateway", "-t", "--config", "nebis.yaml").stderr
-        self.assertIn("clients can reach", warnings(resolver_url="/index.php?r=outcome"))
-        self.assertNotIn("resolver", warnings(resolver_url=PATH))
+    def test_a_resolver_that_clients_can_reach_is_refused(self) -> None:
+        for url, code in ("/index.php?r=outcome", 5), ("/", 5), (PATH, 0), (self.serve().url + "/?r=outcome", 0):
+            self.configure(routes={"orders": route(resolver_url=url)})
+            result = self.run_program(NEBIS, "gateway", "-t", "--config", "nebis.yaml")
+            self.assertEqual((result.returncode, "clients can reach" in result.stderr), (code, code != 0), url)
 
     def test_it_is_asked_about_a_500(self) -> None:
         resolver = self.serve(lambda connection, _: connection.reply(200, {"outcome": "did-not-happen"}))

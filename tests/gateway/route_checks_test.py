@@ -27,11 +27,17 @@ class RouteChecks(GatewayTest):
         self.assert_check(0, "sees no exceptions", routes={"pay": route(final_exceptions=["std::range_error"])})
         self.assert_check(0, "no route is protected", routes={"all": {"protect": False}})
         self.assert_check(0, "no route uses this caller", callers={"users": {"type": "api-key"}})
-        self.assert_check(0, "looks like a webhook", routes={"events": route(key_from_header="webhook-id")})
         self.assert_check(0, "to every caller", routes={"pay": route(caller="trusted-header", scope="public")},
                           trusted_proxies="127.0.0.1")
         self.assert_check(0, "without encryption", routes={"login": route(caller="api-key", replay_cookies=True)})
         self.assert_check(5, "replay-cookies", routes={"login": route(replay_cookies=True)})
+
+    def test_a_webhook_route_without_webhook_replays_no_failure(self) -> None:
+        events = route(key_from_header="webhook-id")
+        self.assert_check(5, "its event lost", routes={"events": events})
+        self.assert_check(0, "a forged request", routes={"events": events | {"unknown_statuses": [500]}})
+        self.assert_check(0, "", routes={"events": events | {"keep_statuses": [500]}})
+        self.assert_check(0, "", routes={"events": events | {"caller": "api-key"}})
 
     def test_invalid_webhooks(self) -> None:
         stripe = {"provider": "stripe", "secret": "s"}
