@@ -107,7 +107,8 @@ that is in the file may be written in upper case. Any other name is used exactly
 **Flags**: `--set operations.payOrder.mode=atomic`. The prefix `nebis.idempotent.` is optional.
 
 **The file** may be the application's own, such as an `application.yml`. Nebis reads `nebis: idempotent:` or `forgeadmin: idempotent:`, and
-ignores all other top-level keys and their placeholders. A misspelling of `nebis` or `idempotent` is an error. If the file has several YAML
+ignores all other top-level keys and their placeholders. A misspelling of `nebis` or `idempotent` is an error, and so is a setting
+such as `datasources` that is only at the top level. If the file has several YAML
 documents, only one may contain the settings; only the [operator commands](../operate/records.md#a-spring-boot-service) evaluate Spring profiles.
 Keys may be dotted: `lock-renew.enabled: false`.
 

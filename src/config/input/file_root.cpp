@@ -13,6 +13,8 @@ bool resembles(std::string_view key, std::string_view name) { return nearest(key
 
 std::string_view first_part(std::string_view key) { return key.substr(0, key.find('.')); }
 
+bool is_own_root(std::string_view name) { return name == "nebis" || name == "forgeadmin"; }
+
 /// The key without its first part.
 Node remaining_key(Node key) {
     const auto dot = key.text.find('.');
@@ -41,10 +43,7 @@ void SourceMerger::read_file(const Node& root) {
     const bool has_section = holds_settings(root);
     for (const auto& [key, value] : root.members) {
         const auto name = first_part(key.text);
-        if (name != "nebis" && name != "forgeadmin") {
-            check_application_key(key, value, has_section);
-            continue;
-        }
+        if (!is_own_root(name)) continue;
         original_root_ = name == "forgeadmin";
         if (name != key.text) {
             read_below_root(remaining_key(key), value);
@@ -54,6 +53,8 @@ void SourceMerger::read_file(const Node& root) {
             blame(value.at, "'" + key.text + "' must be a map of keys", "write idempotent: below it");
         }
     }
+    for (const auto& [key, value] : root.members)
+        if (!is_own_root(first_part(key.text))) check_application_key(key, value, has_section);
     if (!has_section && !root.members.empty())
         warnings_.push_back({root.at, "this file has no nebis: section, so none of its keys apply to Nebis",
                              "put the settings under nebis: and idempotent:"});
@@ -90,8 +91,11 @@ void SourceMerger::check_application_key(const Node& key, const Node& value, boo
     if (!is_distinctive_setting(name)) return;
     const char* const hint = "it belongs under nebis: and idempotent:";
     if (!has_section) return blame(key.at, "unknown key " + shown, hint);
-    warnings_.push_back({key.at, shown + " is at the top level, where Nebis does not read it",
-                         std::string("if it is meant for Nebis, ") + hint});
+    const std::string unread = shown + " is at the top level, where Nebis does not read it";
+    // With its default in place of a misplaced setting, Nebis could open another store or forget keys early.
+    if (std::ranges::none_of(all_, [&](const auto& written) { return first_part(written.first) == name; }))
+        return blame(key.at, unread, hint + std::string("; if it is the application's own, set it there too"));
+    warnings_.push_back({key.at, unread, std::string("if it is meant for Nebis, ") + hint});
 }
 
 }  // namespace nebis::config

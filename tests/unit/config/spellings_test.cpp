@@ -212,7 +212,13 @@ TEST(ApplicationFile, a_misspelled_or_misplaced_section_is_an_error) {
 
 TEST(ApplicationFile, keys_that_nebis_does_not_read_are_pointed_out) {
     EXPECT_THAT(whole_file("server: {port: 1}").warnings, ElementsAre(HasSubstr("no nebis: section")));
-    EXPECT_THAT(whole_file("nebis: {}\nlock-expire-millis: 5").warnings, ElementsAre(HasSubstr("at the top level")));
+    EXPECT_THAT(whole_file("wait-millis: 5\nnebis.idempotent.wait-millis: 7").warnings,
+                ElementsAre(HasSubstr("at the top level")));
+}
+
+TEST(ApplicationFile, a_setting_that_is_only_at_the_top_level_is_an_error) {
+    for (const std::string setting : {"record-expire-hours: 720", "datasources: {primary: {path: /data/nebis.db}}"})
+        EXPECT_THAT(file_refusal("nebis.idempotent.wait-millis: 7\n" + setting), HasSubstr("at the top level"));
 }
 
 TEST(ApplicationFile, line_ends_and_spaces_of_other_editors) {
