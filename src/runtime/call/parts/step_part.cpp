@@ -47,6 +47,10 @@ std::optional<Error> check_step_call(const OperationState& operation, const Step
         (settings.retention < parent.retention || settings.enforcement != Enforcement::enforce))
         return step_error(operation, "has a shorter retention than its request, or is not enforced",
                           "register both with the same policy of the request", "step-settings");
+    if (call->partial_arguments && has_record(*call->parent))
+        return step_error(
+            operation, "has an argument that no Codec can encode, so a retry with another would get its first result",
+            "give it a Codec, or name the arguments that count with Step::comparing", "step-arguments");
     if (call->item.size() > max_item_bytes)
         return step_error(operation, "has an item of more than 256 bytes", "use the item's id", "step-item");
     return std::nullopt;
@@ -106,10 +110,6 @@ std::optional<Error> admit_step(const EngineContext& engine, OperationState& ope
         interrupt_unless_optional(operation, run);
         return injected_fault("before");
     }
-    if (request.step->partial_arguments && !operation.warned_of_arguments.exchange(true))
-        warn_of_step(engine, operation,
-                     {.message = "an argument of a step has no Codec, so a retry that changes it is not noticed",
-                      .hint = "give it a Codec, or name the arguments that count with Step::comparing"});
     // In observe mode the other system must not drop a repeat either.
     const bool stable = run.settings().enforcement == Enforcement::enforce && !parent->trace_id.empty();
     const bool from_run = !stable || (run.stored().keys_from_run && has_record(*parent));

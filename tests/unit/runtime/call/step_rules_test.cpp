@@ -155,6 +155,23 @@ TEST_F(StepRules, a_step_can_name_the_arguments_that_count) {
     EXPECT_EQ(run([&](const Execution& request) { return charge(request, "100 at night"); }), "bankA100 at noon");
 }
 
+TEST_F(StepRules, a_step_whose_arguments_cannot_be_compared_does_not_run) {
+    struct Card {
+        long number;
+    };
+    const Engine engine = memory_engine();
+    const Policy policy{.operation = "pay", .key = "#order", .steps = {"charge"}};
+    int charges = 0;
+    auto charge = engine.step(policy, {.operation = "charge"}, [&](long, const Card&) { ++charges; });
+    const auto pay = engine.idempotent(policy, nebis::args("order"),
+                                       [&](long order, Execution& request) { charge(request, order, Card{4}); });
+    EXPECT_THAT([&] { pay(1); }, testing::ThrowsMessage<std::exception>(HasSubstr("no Codec")));
+    EXPECT_EQ(charges, 0);
+    charge = charge.comparing([](long order, const Card& card) { return std::tuple(order, card.number); });
+    pay(1);
+    EXPECT_EQ(charges, 1);
+}
+
 TEST_F(StepRules, nothing_waits_for_an_optional_step) {
     interrupt("mail", StepFault::in);
     interrupt("bankA");
