@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "base/rules/route_rules.hpp"
 #include "base/utf8.hpp"
 #include "nebis/engine.hpp"
 #include "problem_choice.hpp"
@@ -16,6 +17,14 @@ namespace nebis::remote {
 
 /// Registers an operation whose duplicates wait for the first result, unless the policy says otherwise.
 inline Operation register_waiting(const Engine& engine, const Policy& policy, const Handler& handler) {
+    if (base::leaves_key_unstated(engine, policy))
+        throw IdempotentException(
+            Error(ErrorKind::misconfigured,
+                  "operation '" + policy.operation +
+                      "' names no key, so a second equal request without one would report a success and do nothing",
+                  {},
+                  "name the client's key or a field in the policy; if equal requests without a key are always repeats, "
+                  "set `key-rule: automatic` for the operation, which keeps the records"));
     if (policy.on_duplicate) return engine.operation(policy, handler).value();
     Policy waiting = policy;
     waiting.on_duplicate = OnDuplicate::wait;

@@ -92,7 +92,11 @@ Operation Server::protect(std::string_view method, std::string_view route, Polic
     added.pattern = std::string(route);
     added.operation = operation;
     // The connection adds the CORS headers, also to its own errors.
-    added.protection.emplace(Route::Parts{impl_->service->engine(), operation, impl_->service->presentation(), false});
+    added.protection.emplace(Route::Parts{.engine = impl_->service->engine(),
+                                          .operation = operation,
+                                          .presentation = impl_->service->presentation(),
+                                          .handles_cors = false,
+                                          .checks_keyless_repeats = !policy.on_finished});
     added.handler = std::make_shared<const Handler>(std::move(handler));
     added.body_limit = operation.max_request_bytes();
     impl_->add(std::move(added));

@@ -122,6 +122,7 @@ def gateway(contestant: Contestant, setup: Setup, place: Place) -> list[str]:
     if contestant.store == "postgres":
         source = (f"address={setup.servers['postgres']}", "username=app", "create-schema=true")
         settings += [f"datasources.primary.{one}" for one in source]
+        settings.append("previous-service=unnamed")  # each round's service has a new port
         settings += ["lock.driver=redis", f"lock.address={setup.servers['redis']}"]
     return [str(setup.nebis), "gateway", *(word for one in settings + setup.settings for word in ("--set", one))]
 

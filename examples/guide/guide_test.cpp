@@ -118,7 +118,7 @@ struct NoFunds : nebis::Rejected {
 
 TEST_F(Guide, replays_a_refusal_with_its_type) {
     int runs = 0;
-    auto pay = engine.idempotent({.operation = "pay"}, nebis::args("order"), [&](long) {
+    auto pay = engine.idempotent({.operation = "pay", .key = "#order"}, nebis::args("order"), [&](long) {
         ++runs;
         throw NoFunds("the balance is too low");
     });

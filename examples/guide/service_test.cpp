@@ -24,7 +24,7 @@ protected:
 TEST_F(GuideService, declares_what_errors_mean) {
     // [fallible]
     enum class PayError { no_funds, bank_closed, timeout };
-    auto charge = [&](long cents) -> std::variant<long, PayError> {
+    auto charge = [&](long /*order*/, long cents) -> std::variant<long, PayError> {
         if (cents > 100'000) return PayError::no_funds;
         return ++receipts;
     };
@@ -33,11 +33,12 @@ TEST_F(GuideService, declares_what_errors_mean) {
         if (error == PayError::bank_closed) return nebis::Certainty::not_executed;
         return nebis::Certainty::unknown;
     };
-    auto pay = engine.idempotent({.operation = "pay"}, nebis::args("cents"), nebis::fallible(charge, meaning));
+    auto pay = engine.idempotent({.operation = "pay", .key = "#order"}, nebis::args("order", "cents"),
+                                 nebis::fallible(charge, meaning));
     // [/fallible]
-    EXPECT_EQ(pay(1), pay(1));
-    EXPECT_EQ(std::get<PayError>(pay(200'000)), PayError::no_funds);
-    EXPECT_TRUE(pay.call(200'000).answer.rejected);
+    EXPECT_EQ(pay(1, 990), pay(1, 990));
+    EXPECT_EQ(std::get<PayError>(pay(2, 200'000)), PayError::no_funds);
+    EXPECT_TRUE(pay.call(2, 200'000).answer.rejected);
 }
 
 TEST_F(GuideService, wraps_a_function_with_a_callback) {

@@ -321,8 +321,8 @@ using Function = Idempotent<Signature>;
 
 /// If `fn` is bound to a database, as by `nebis::sqlite::atomic(db, body)`, the mode is `atomic`.
 /// **Errors**: throws `IdempotentException` if the policy is contradictory or does not fit the callable, the names do
-/// not match the parameters, the key is in a header or names an unknown argument, or `duplicate-handler: return` has
-/// neither a ResponseProducer nor a default answer for the result type.
+/// not match the parameters, the key is unset, is in a header or names an unknown argument, or
+/// `duplicate-handler: return` has neither a ResponseProducer nor a default answer for the result type.
 template <class Names, class Fn>
 auto Engine::idempotent(Policy policy, Names names, Fn fn) const {
     using Wrapped = detail::Wrapped<Fn>;

@@ -95,7 +95,7 @@ public:
         writer.read_file(root);
         writer.read_environment(options_.environment);
         writer.read_sets(options_.sets);
-        return finish(writer, warnings, others_can_read);
+        return finish(writer, warnings, others_can_read, is_file_);
     }
 
     Result<Settings> run_spring() {
@@ -120,11 +120,12 @@ public:
         std::vector<Diagnostic> ignored_options;
         translate_connections(writer.all(), options_.drivers, faults_, ignored_options);
         if (!faults_.empty()) return to_error(faults_);
-        return finish(writer, warnings, false);
+        return finish(writer, warnings, false, false);  // the service's paths start at its working directory
     }
 
 private:
-    Result<Settings> finish(SourceMerger& writer, std::vector<Diagnostic>& warnings, bool others_can_read) {
+    Result<Settings> finish(SourceMerger& writer, std::vector<Diagnostic>& warnings, bool others_can_read,
+                            bool owns_paths) {
         const auto faults_before = faults_.size();
         translate_connections(writer.all(), options_.drivers, faults_, warnings);
         if (options_.foreign_exceptions)
@@ -141,10 +142,11 @@ private:
             for (auto& [name, source] : settings_.data_sources) find_driver_files("datasources." + name, source);
             for (auto& [name, service] : settings_.locks) find_driver_files("locks." + name, service);
             find_driver_files("lock", settings_.lock);
+            if (owns_paths)
+                for (auto& [name, source] : settings_.data_sources) find_sqlite_file(name, source);
         }
         read_secrets(others_can_read);
         check_cors();
-        warn_about_sqlite_paths();
         caution_about_own_rows();
         if (faults_.empty()) faults_ = contradictions_written(settings_);
         if (!faults_.empty()) {
@@ -220,28 +222,26 @@ private:
                   {"cannot be combined with the origin \"*\"", "list the origins in http.cors.allowed-origins"});
     }
 
-    // A relative path starts at the working directory, so running from another folder creates a second record file.
-    void warn_about_sqlite_paths() {
+    // A relative path in the file starts at the file's folder, so that the records do not depend on where the program
+    // is started. A database in the working directory is still used, because an empty one would run its retries again.
+    void find_sqlite_file(const std::string& name, DataSource& source) {
         namespace fs = std::filesystem;
-        if (!is_file_) return;
-        for (const auto& [name, source] : settings_.data_sources) {
-            const auto key = "datasources." + name + ".path";
-            const auto written = source.values.find("path");
-            if (source.driver != "sqlite" || written == source.values.end() || !settings_.where.contains(key)) continue;
-            const fs::path path = platform::native_path(written->second);
-            std::error_code failed;
-            if (path.empty() || path.is_absolute() || path == ":memory:" || fs::exists(path, failed)) continue;
-            const auto file = fs::weakly_canonical(fs::absolute(path, failed), failed);
-            const auto folder =
-                fs::weakly_canonical(fs::absolute(platform::native_path(name_), failed).parent_path(), failed);
-            const auto relative = file.lexically_relative(folder);
-            if (failed || relative.empty() || *relative.begin() != "..") continue;
-            warn(place(key),
-                 key + ": the new record file " + platform::path_text(file) +
-                     " is outside the configuration's folder " + platform::path_text(folder) +
-                     ", because a relative path starts at the working directory",
-                 "write an absolute path, so that the program always uses the same file");
-        }
+        const auto written = source.values.find("path");
+        if (source.driver != "sqlite" || written == source.values.end()) return;
+        const std::string key = "datasources." + name + ".path";
+        const bool is_default = !settings_.where.contains(key);
+        const fs::path path = platform::native_path(written->second);
+        const bool is_file_name = !path.empty() && path != ":memory:" && !written->second.starts_with("file:");
+        if (!is_file_name || path.is_absolute() || (!is_default && place(key).line == 0)) return;
+        std::error_code failed;
+        const fs::path here = fs::absolute(path, failed), beside = fs::absolute(folder_ / path, failed);
+        if (fs::weakly_canonical(here, failed) == fs::weakly_canonical(beside, failed)) return;
+        const bool is_here = fs::exists(here, failed), is_beside = fs::exists(beside, failed);
+        if (is_here && is_beside && !fs::equivalent(here, beside, failed))
+            return blame(place(key), key,
+                         {"names two databases: " + platform::path_text(here) + " and " + platform::path_text(beside),
+                          "write the absolute path of the one that has this service's records"});
+        if (is_beside || (!is_here && !is_default)) written->second = platform::path_text(beside);
     }
 
     // The value of the row's `<name>` in this path.

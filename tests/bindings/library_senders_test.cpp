@@ -31,10 +31,12 @@ TEST(LibrarySenders, pass_the_common_cases) {
         if (request.body.find("slow") != std::string::npos) std::this_thread::sleep_for(std::chrono::milliseconds(300));
         return Reply{201, "run " + std::to_string(++runs)};
     };
-    for (const Policy& policy : {Policy{.operation = "content"}, Policy{.operation = "public", .scope = Scope::shared},
-                                 Policy{.operation = "order", .key = "#body.order"},
-                                 Policy{.operation = "keyed", .key = header("Idempotency-Key")},
-                                 Policy{.operation = "known", .key = header("Idempotency-Key")}})
+    for (const Policy& policy :
+         {Policy{.operation = "content"},
+          Policy{.operation = "public", .scope = Scope::shared, .on_finished = OnFinished::replay},
+          Policy{.operation = "order", .key = "#body.order"},
+          Policy{.operation = "keyed", .key = header("Idempotency-Key")},
+          Policy{.operation = "known", .key = header("Idempotency-Key")}})
         server.post("/" + policy.operation, policy, run_order);
     ASSERT_TRUE(server.start());
     const std::string command =

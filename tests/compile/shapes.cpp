@@ -14,6 +14,18 @@ struct View {
 };
 BOOST_DESCRIBE_STRUCT(View, (), (text))
 
+#ifdef MEMBER_LEFT_OUT
+struct Transfer {
+    long from, to;
+};
+BOOST_DESCRIBE_STRUCT(Transfer, (), (from))
+struct Statement {
+    std::vector<Transfer> transfers;
+};
+BOOST_DESCRIBE_STRUCT(Statement, (), (transfers))
+const std::string stored = nebis::Codec<Statement>::encode({});
+#endif
+
 struct Holder {
     std::map<int, std::vector<Opaque>> values;
 };
@@ -21,7 +33,7 @@ BOOST_DESCRIBE_STRUCT(Holder, (), (values))
 
 template <class Function>
 void wrap_and_call(const nebis::Engine& engine, Function function, auto argument) {
-    (void)engine.idempotent({.operation = "call"}, nebis::args("argument"), function)(argument);
+    (void)engine.idempotent({.operation = "call", .key = "#argument"}, nebis::args("argument"), function)(argument);
 }
 
 void wrap(const nebis::Engine& engine) {

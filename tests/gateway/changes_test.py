@@ -86,7 +86,7 @@ class Routes(ChangeTest):
         routes = {"pay": bound("/orders")}
         self.configure(store="sqlite", routes=routes)
         self.assertTrue(self.gateway.reload())
-        self.start(store="sqlite", routes=routes, upstream=self.service.url.replace("127.0.0.1", "localhost"))
+        self.start(store="sqlite", routes=routes, upstream=[self.service.url, self.serve().url])
         self.assert_old_records_answer()
 
     def test_the_resolver_of_the_new_route_settles_an_old_record(self):
@@ -148,9 +148,21 @@ class Routes(ChangeTest):
 
     def test_another_service_with_its_own_route_runs_its_own_requests(self):
         other = self.serve()
-        self.start(store="sqlite", upstream=other.url, routes={"mail": bound("/orders")})
+        self.start(store="sqlite", upstream=other.url, routes={"mail": bound("/orders"), "default": {"protect": False}})
         self.assert_fresh(self.post("paid"))
         self.assertEqual(other.runs, 1)
+
+    def test_a_new_upstream_is_the_same_service_after_a_reload_or_a_confirmation(self):
+        reloaded, confirmed = self.serve().url, self.serve().url
+        self.configure(store="sqlite", upstream=reloaded)
+        self.assertTrue(self.gateway.reload())
+        self.restart(store="sqlite", upstream=reloaded)
+        self.gateway.stop()
+        self.configure(store="sqlite", upstream=confirmed)
+        self.assertIn("previous-service: unnamed", self.nebis("gateway", "--config", "nebis.yaml", code=5))
+        self.start(store="sqlite", upstream=confirmed, top={"previous_service": "unnamed"})
+        self.restart(store="sqlite", upstream=confirmed)
+        self.assert_replay(self.post("paid"), self.first)
 
     def test_naming_the_service_keeps_its_records_or_is_refused(self):
         self.gateway.stop()
@@ -296,14 +308,14 @@ class OnServers(ChangeTest):
                     return [one["operation"] for one in own] == ["default@mail"]
                 eventually(own_records, "the records of the configured service")
 
-    def test_unnamed_services_on_one_table_get_a_warning(self):
+    def test_a_second_unnamed_service_on_one_table_is_refused(self):
         for store in self.sources:
             with self.subTest(store):
                 top = self.top(store, table_name="unnamed")
                 self.start_with_own_file(top=top)
                 self.assertNotIn(SHARED, self.start_with_own_file(top=top).log())
-                self.start_with_own_file(top=top, upstream=self.serve().url)
-                self.assert_logged(SHARED)
+                self.configure(top=top, upstream=self.serve().url)
+                self.assertIn("give it a name with `service`", self.nebis("gateway", "--config", "nebis.yaml", code=5))
 
     def test_a_cached_response_belongs_to_its_table(self):
         for store in "postgres", "mariadb":

@@ -30,6 +30,18 @@ class Init(GatewayTest):
             (self.folder / "nebis.yaml").unlink()
         self.assert_runs(len(stores))
 
+    def test_the_file_names_one_store_from_every_folder(self):
+        self.init("gateway", "--upstream", self.service.url)
+        config, responses = self.folder / "nebis.yaml", []
+        for name in "first", "second":
+            self.folder = config.parent / name
+            self.folder.mkdir()
+            self.launch("--config", str(config), "--listen", "127.0.0.1:0")
+            responses.append(self.post())
+            self.gateway.stop()
+        self.assert_replay(responses[1], responses[0])
+        self.assert_runs(1)
+
     def test_receipts_decide_and_hold_on_each_store(self):
         shop = self.service.handler = Shop()
         for store in POSTGRES, REDIS:

@@ -119,7 +119,8 @@ void add_crash_test(const nebis::Engine& engine, const orm::DbClientPtr& db) {
         co_await tx->execSqlCoro(shop::insert(key, ""));
         ++charges;
     };
-    const auto pay = engine.idempotent({.operation = "tested"}, nebis::args("key"), nebis::drogon::atomic(db, body));
+    const auto pay =
+        engine.idempotent({.operation = "tested", .key = "#key"}, nebis::args("key"), nebis::drogon::atomic(db, body));
     const auto request = [pay](const std::string& key) {
         const auto answered = std::make_shared<std::promise<void>>();
         app().getLoop()->queueInLoop([=] {
@@ -196,7 +197,7 @@ int main(int, char** argv) {
             nebis::drogon::executor(), [&](nebis::Called<void> one) { called.set_value(std::move(one)); }, key);
         decltype(book)::Call::unwrap(called.get_future().get());
     });
-    const auto inner = engine.idempotent({.operation = "inner"}, nebis::args("key"), shop::note_run);
+    const auto inner = engine.idempotent({.operation = "inner", .key = "#key"}, nebis::args("key"), shop::note_run);
     const auto nested = [inner](HttpRequestPtr in) -> Task<HttpResponsePtr> {
         const auto response = co_await by_coroutine(in);
         co_await inner.awaitable(nebis::drogon::executor(), key_of(in));

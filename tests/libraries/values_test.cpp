@@ -34,7 +34,7 @@ using nebis::Certainty, nlohmann::json;
 
 class LibraryValues : public testing::Test {
 protected:
-    auto wrap(auto function, nebis::KeyRule key = {}) {
+    auto wrap(auto function, nebis::KeyRule key = nebis::all_parameters()) {
         return engine_.idempotent({.operation = "op" + std::to_string(++operations_), .key = key}, nebis::args("in"),
                                   function);
     }

@@ -66,6 +66,8 @@ public:
     AtomicAttempt(AtomicTransaction& transaction, const AtomicClaim& claim, const Execution& execution)
         : transaction_(transaction), claim_(claim), execution_(execution), version_(claim.version) {}
 
+    const Execution& execution() const noexcept { return execution_; }
+
     /// Opens the transaction and claims the record. Empty if the body may run; otherwise the attempt's report.
     std::optional<AtomicReport> claim();
     /// Commits the body's work together with the record. `store_limit`: see `response_to_store`.

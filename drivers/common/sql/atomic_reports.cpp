@@ -5,6 +5,7 @@
 #include "payload/sealed_store.hpp"
 #include "payload/sealer.hpp"
 #include "payload/spill_files.hpp"
+#include "runtime/attempt/call_probe.hpp"
 #include "runtime/attempt/execution_state.hpp"
 #include "runtime/attempt/stored_response.hpp"
 
@@ -98,6 +99,11 @@ FinishRequest end_of(const AtomicClaim& claim, std::uint64_t version, RecordStat
 
 bool must_hold_key(const AtomicClaim& claim, const AtomicReport& report) {
     return report.failure && claim.holds_key && claim.holds_key(report.failure);
+}
+
+bool has_died(const Execution& execution) {
+    const auto& state = execution.state();
+    return state && state->watch && state->watch->has_died();
 }
 
 FinishRequest hold_of(const AtomicClaim& claim, std::uint64_t version, std::string_view hold_mark) {

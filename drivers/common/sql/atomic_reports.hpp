@@ -42,6 +42,8 @@ FinishRequest end_of(const AtomicClaim& claim, std::uint64_t version, RecordStat
 
 /// Whether the body's exception must keep the key taken; see `AtomicClaim::holds_key`.
 bool must_hold_key(const AtomicClaim& claim, const AtomicReport& report);
+/// True after a crash test's death. A killed process learns nothing from its rollback, and cannot hold its key.
+bool has_died(const Execution& execution);
 /// The request that makes the claimed record UNKNOWN, so that no retry takes it over.
 FinishRequest hold_of(const AtomicClaim& claim, std::uint64_t version, std::string_view hold_mark);
 

@@ -264,7 +264,7 @@ private:
             return report;
         }
         allow_for_rollback();
-        const bool holds_key = !claim_.unprotected && !claim_.has_steps;
+        const bool holds_key = !claim_.unprotected && !claim_.has_steps && !driver::has_died(attempt_.execution());
         if (holds_key && connection_->usable() && (claimed || claim_again())) report.held = record_unknown();
         connection_->spend();
         return report;

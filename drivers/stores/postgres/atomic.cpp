@@ -263,7 +263,8 @@ private:
         extend_deadline();
         AtomicReport report = ended(Kind::rolled_back, driver::body_ended_it());
         report.left_writes = true;
-        if (!claim_.unprotected && !claim_.has_steps && connection_->usable()) {
+        if (!claim_.unprotected && !claim_.has_steps && connection_->usable() &&
+            !driver::has_died(attempt_.execution())) {
             const bool claimed = !attempt_.claim();
             report.held = claimed && commit(Sql::release_body, finished_row(RecordStatus::unknown, {})).has_value();
             if (!report.held) roll_back();

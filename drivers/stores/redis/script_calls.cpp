@@ -115,4 +115,8 @@ Call now_call(const Names& names) { return {&Scripts::all().now, {names.floor(0)
 
 Call probe_call(const Names& names, std::size_t bucket) { return {&Scripts::all().probe, {names.probe(bucket)}, {}}; }
 
+Call settings_call(const Names& names, std::size_t bucket) {
+    return {&Scripts::all().settings, {names.floor(bucket)}, {}};
+}
+
 }  // namespace nebis::redis::records

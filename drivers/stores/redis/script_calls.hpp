@@ -34,5 +34,6 @@ Call rule_call(const Names& names, std::string_view operation, std::string_view 
 Call layout_call(const Names& names);
 Call now_call(const Names& names);
 Call probe_call(const Names& names, std::size_t bucket);
+Call settings_call(const Names& names, std::size_t bucket);
 
 }  // namespace nebis::redis::records

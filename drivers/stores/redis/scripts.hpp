@@ -7,7 +7,7 @@ namespace nebis::redis::records {
 
 /// The store's scripts (lua/), each prefixed with common.lua and hashed once.
 struct Scripts {
-    Script begin, finish, renew, find, due, lapse, clean, purge, open, count, rule, now, probe;
+    Script begin, finish, renew, find, due, lapse, clean, purge, open, count, rule, now, probe, settings;
     Script records, search, documents, transfer;  ///< lua/admin
     static const Scripts& all();
 };

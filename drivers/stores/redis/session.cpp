@@ -34,6 +34,13 @@ public:
     void write(std::span<const FinishRequest> finishes, std::span<Result<FinishOutcome>> finished_out,
                std::span<const BeginRequest> begins, std::span<Result<BeginOutcome>> begun_out,
                Deadline deadline) override {
+        // A key that the server has forgotten looks new. Running attempts may still finish.
+        if (!begins.empty() && shared_->retention.objects())
+            if (const auto objection = shared_->retention.review(asking_, names(), deadline)) {
+                driver::fill(std::exchange(begun_out, {}), *objection);
+                begins = {};
+                if (finishes.empty()) return;
+            }
         const auto failed =
             guarded([&] { write_batch(asking_, names(), finishes, finished_out, begins, begun_out, deadline); });
         if (!failed) return;
@@ -85,6 +92,8 @@ public:
                           }};
         auto done = go_round(asking_, names(), chore, shared_->rounds.recover, request.limit, deadline);
         if (!done) return std::move(done).error();
+        // Recovery runs at short intervals and delays no request. The next claim reports an objection.
+        (void)shared_->retention.review(asking_, names(), deadline);
         return moved;
     }
 

@@ -4,6 +4,7 @@
 #include "names.hpp"
 #include "nebis/store.hpp"
 #include "redis_client/router.hpp"
+#include "retention.hpp"
 
 #include <atomic>
 #include <memory>
@@ -22,6 +23,7 @@ struct Shared {
     Names names;
     Confirm confirm;
     Rounds rounds;
+    RetentionGuard retention;
 };
 
 std::unique_ptr<StoreSession> make_session(std::unique_ptr<Router> line, std::shared_ptr<Shared> shared);

@@ -24,6 +24,7 @@ Result<StoreOptions> store_options_of(const DriverSettings& settings) {
     options.wait_replicas = static_cast<int>(replicas);
     read.millis("wait-timeout-millis", options.wait_timeout, longest_wait);
     read.number("buckets", options.buckets, 0, records::most_buckets);
+    read.flag("require-durable-commits", options.require_durable_commits);
     if (read.fault()) return *read.fault();
     options.table = settings.table;
     return options;
@@ -51,6 +52,9 @@ void add_store_to(Drivers& drivers) {
                               "The number of Cluster slots that the records are spread over. 0 means 256 in a Cluster "
                               "and 1 otherwise. It cannot be changed for an existing table. Too few: some nodes stay "
                               "idle. Too many: a batch needs one script call per bucket."));
+    keys.push_back(driver::driver_key("require-durable-commits", DriverKey::Kind::flag, "true",
+                                      "Refuse a server without `appendonly yes`. If false, a server crash can lose "
+                                      "records, and their requests can run twice."));
     drivers.store_keys["redis"] = std::move(keys);
 }
 

@@ -17,6 +17,7 @@
 namespace nebis::redis {
 namespace {
 
+using records::info_field;
 using records::Shared;
 
 constexpr long long year_2020_micros = 1'577'836'800'000'000;
@@ -29,15 +30,6 @@ bool good_table_name(std::string_view table) noexcept {
     return !table.empty() && table.size() <= 55 && std::ranges::all_of(table, [](char c) {
         return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '_';
     });
-}
-
-/// Returns the value of one field of an INFO reply.
-std::string_view line_of(std::string_view info, std::string_view name) {
-    const std::string wanted = "\n" + std::string(name) + ":";
-    auto at = info.find(wanted);
-    if (at == std::string_view::npos) return {};
-    info.remove_prefix(at + wanted.size());
-    return info.substr(0, info.find_first_of("\r\n"));
 }
 
 /// The number that `text` starts with, or 0.
@@ -171,53 +163,44 @@ private:
             if (waited->is_error()) return lacks_right("trying WAIT: " + waited->text.substr(0, 100));
         }
         if (info->is_error()) return error_of(*info, "querying the persistence settings");
-        if (line_of(info->text, "role") == "slave")
+        if (info_field(info->text, "role") == "slave")
             return Error(ErrorKind::unavailable, "this Redis is a replica", connection.address().text(),
                          "`address` must name the master; with Sentinels, set `topology: sentinel`")
                 .with_code("redis-readonly");
-        if (const auto version = line_of(info->text, "redis_version"); !version.empty() && number_in(version) < 6)
+        if (const auto version = info_field(info->text, "redis_version"); !version.empty() && number_in(version) < 6)
             return Error(ErrorKind::misconfigured, "the Redis store needs Redis 6.0 or newer",
                          "the server has version " + std::string(version.substr(0, 20)), "upgrade Redis")
                 .with_code("redis-version");
         // Leases and retentions follow this clock. Old Redis versions do not report it.
-        const auto clock = line_of(info->text, "server_time_usec");
+        const auto clock = info_field(info->text, "server_time_usec");
         if (!clock.empty() && number_in(clock) < year_2020_micros)
             return Error(ErrorKind::misconfigured, "the Redis server's clock is set to a date before 2020",
                          connection.address().text(), "correct the clock and enable NTP")
                 .with_code("redis-clock");
-        if (line_of(info->text, "arch_bits") == "32")
+        if (info_field(info->text, "arch_bits") == "32")
             return Error(ErrorKind::misconfigured, "this Redis is a 32-bit build", connection.address().text(),
                          "use a 64-bit build; the scripts need it for timestamps in microseconds")
                 .with_code("redis-version");
-        // An evicted row is a lost record: its request would run twice.
-        const auto policy = line_of(info->text, "maxmemory_policy");
-        if (line_of(info->text, "maxmemory") != "0" && policy != "noeviction")
-            return Error(ErrorKind::misconfigured, "this Redis evicts records when its memory is full",
-                         "maxmemory-policy is " + std::string(policy.substr(0, 40)),
-                         "set `maxmemory-policy noeviction`, or use a separate Redis for records")
-                .with_code("redis-evicts");
-        if (policy != "noeviction")
+        if (auto objection = shared_->retention.objection_to(info->text)) return *std::move(objection);
+        if (info_field(info->text, "maxmemory_policy") != "noeviction")
             caution(
                 "Redis has no memory limit, but would evict records if one were set; set `maxmemory-policy "
                 "noeviction`");
-        if (const auto limit = number_in(line_of(info->text, "maxmemory"));
-            limit > 0 && number_in(line_of(info->text, "used_memory")) >= limit)
+        if (const auto limit = number_in(info_field(info->text, "maxmemory"));
+            limit > 0 && number_in(info_field(info->text, "used_memory")) >= limit)
             caution("Redis is out of memory and rejects new keys; raise `maxmemory`");
-        if (line_of(info->text, "aof_enabled") == "0") {
-            caution(
-                "Redis has no append-only file: a restart loses records, and their requests can run again; set "
-                "`appendonly yes`");
-        } else if (fsync->elements.size() != 2) {
+        const bool appends = info_field(info->text, "aof_enabled") != "0";
+        if (appends && fsync->elements.size() != 2) {
             caution("`appendfsync` could not be read (CONFIG GET); a crash may lose records unless it is `always`");
-        } else if (fsync->elements[1].text != "always") {
+        } else if (appends && fsync->elements[1].text != "always") {
             caution(
                 "Redis replies before it syncs its append-only file: a crash may lose the latest records; set "
                 "`appendfsync always`");
         }
         if (shared_->confirm.replicas > 0 &&
-            number_in(line_of(info->text, "connected_slaves")) < shared_->confirm.replicas)
+            number_in(info_field(info->text, "connected_slaves")) < shared_->confirm.replicas)
             caution("Redis has fewer replicas than `wait-replicas`: no record can be confirmed until it has enough");
-        if (shared_->confirm.replicas == 0 && line_of(info->text, "connected_slaves") != "0")
+        if (shared_->confirm.replicas == 0 && info_field(info->text, "connected_slaves") != "0")
             caution(
                 "writes are acknowledged before a replica has them: a failover may lose the latest records; set "
                 "`wait-replicas`");
@@ -260,7 +243,11 @@ Result<std::shared_ptr<Store>> store(StoreOptions options) {
     if (!servers) return std::move(servers).error();
     records::Names names(options.servers.key_prefix, options.table, options.buckets);
     Confirm confirm{options.wait_replicas, options.wait_timeout, names.marker_prefix()};
-    std::shared_ptr<Shared> shared(new Shared{*std::move(servers), std::move(names), std::move(confirm), {}});
+    std::shared_ptr<Shared> shared(new Shared{*std::move(servers),
+                                              std::move(names),
+                                              std::move(confirm),
+                                              {},
+                                              records::RetentionGuard(options.require_durable_commits)});
     return std::shared_ptr<Store>(std::make_shared<RedisStore>(std::move(shared)));
 }
 

@@ -118,7 +118,8 @@ std::vector<DriverKey> keys() {
     using driver::driver_key;
     DriverKey path =
         driver_key("path", Kind::text, "",
-                   "The database file. A relative path is resolved against the working directory at start-up. "
+                   "The database file. A relative path starts at the configuration file's folder, unless the "
+                   "database exists in the working directory. "
                    "Processes on one machine can share the file; it must not be on a network file system.");
     path.required = true;
     DriverKey synchronous =

@@ -25,6 +25,8 @@ std::string content_digest(const Operation& operation, const Request& request);
 
 /// True if no key is named in the operation's settings.
 bool names_no_key(const Operation& operation);
+/// True if an operation with this policy would take a request's content for its key, without a setting that says so.
+bool leaves_key_unstated(const Engine& engine, const Policy& policy);
 /// True if a route with this policy would replay a double click without a key, and nothing sets `duplicate-handler`.
 bool should_wait_for_double_click(const Engine& engine, const Policy& policy);
 /// Notes the request as its caller's latest, and returns its series; see base/rules/repeat_rules.hpp. It blocks.

@@ -120,7 +120,8 @@ std::vector<Row> storage_rows() {
          .unset = "none",
          .about = "The earlier name of this service, or `unnamed` if it had none. Its records still answer retries, "
                   "which costs two more reads for each request. Remove the key when they have expired or are settled. "
-                  "Without `service`, `unnamed` confirms that a renamed Spring application is the same service."},
+                  "Without `service`, `unnamed` confirms that a renamed Spring application, or a gateway's new "
+                  "upstream, is the same service."},
         {.path = "previous-names",
          .field = [](T& t) -> Field { return &t.operation.previous_names; },
          .kind = Kind::list,

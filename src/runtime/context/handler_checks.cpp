@@ -147,6 +147,16 @@ std::optional<Error> check_key_names(const config::Settings& all, const Policy& 
                             "the key of operation '" + operation + "' is in the header " + key.text() +
                                 ", but a wrapped function has no headers",
                             "pass the key as an argument, and name that in the policy, as in .key = \"#key\"");
+    // The identifier has the store's rule, which may be the automatic one for a function with `all_parameters()`.
+    const auto settings = config::resolve(all, policy);
+    const bool names_key = !settings || settings->key != KeyRule() || settings->key_generator;
+    if (arguments && !policy.step_of && !names_key)
+        return config_error(
+            at,
+            "operation '" + operation +
+                "' names no key, so a second call with equal arguments would report a success and do nothing",
+            "if equal arguments always mean a repeat, set .key = nebis::all_parameters(), which keeps the records; "
+            "otherwise name the argument that identifies a call, as in .key = \"#order\"");
     const std::string subject = "the key expression of operation '" + operation + "'";
     if (const auto unknown = identify::check_roots(identifier, arguments ? &arguments->names : nullptr))
         return unknown_root_error(at, subject, *unknown, arguments != nullptr);

@@ -130,7 +130,7 @@ Result<Shard> Backends::table(const std::string& data_source, const std::string&
     shard.store = StoreClient::make(payload::sealed(std::move(store), context_.sealing), data_source,
                                     client_options(settings, source), context_.timers,
                                     ClientMetrics(context_.telemetry, data_source));
-    on_open_(shard);  // first, so that every table in `tables_` has its maintenance scheduled
+    on_open_(shard, table_name);  // first, so that every table in `tables_` has its maintenance scheduled
     const std::lock_guard lock(mutex_);
     tables_.emplace(name, shard);
     return shard;

@@ -24,7 +24,7 @@ public:
     using Tables = std::map<std::pair<std::string, std::string>, Shard>;  ///< by data source and table
     /// By name; "" is the section `lock`. The client is null if there is no lock service.
     using Gates = std::map<std::string, std::shared_ptr<GateClient>, std::less<>>;
-    using OnOpen = std::function<void(const Shard&)>;
+    using OnOpen = std::function<void(const Shard&, const std::string& table_name)>;
 
     /// `parts` is used only to open clients. `on_open` receives each new table before other threads can see it.
     Backends(EngineContext& context, const Engine::Parts& parts, std::mutex& mutex, OnOpen on_open)

@@ -137,7 +137,8 @@ Result<void> Core::start_reporter(const Shard& default_table) {
 
 Core::Components::Components(std::shared_ptr<EngineContext> shared, const Engine::Parts& parts)
     : context(std::move(shared)),
-      backends(*context, parts, mutex, [this](const Shard& shard) { scheduler->add(shard); }),
+      backends(*context, parts, mutex,
+               [this](const Shard& shard, const std::string& table) { scheduler->add(shard, table); }),
       operations(*context, parts.drivers, backends, mutex) {}
 
 // ---- operations

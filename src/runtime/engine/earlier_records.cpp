@@ -11,6 +11,7 @@
 
 #include <algorithm>
 #include <set>
+#include <sstream>
 #include <utility>
 
 namespace nebis::runtime {
@@ -19,6 +20,8 @@ namespace {
 /// How long other instances may go on with the old routes.
 constexpr std::chrono::milliseconds rollout_time = std::chrono::hours(1);
 constexpr std::chrono::milliseconds place_refresh = std::chrono::days(1);
+/// How the gateway begins `Arrival::served_by`, before the addresses.
+constexpr std::string_view upstream_prefix = "the upstream ";
 /// The wait for a table that the operation does not use, whose server may be down.
 constexpr std::chrono::milliseconds probe_time = std::chrono::seconds(1);
 
@@ -51,6 +54,17 @@ Result<bool> has_unknown_outcome(AdminClient& admin, const std::string& name) {
             if (status == RecordStatus::unknown || record.lease_expire_time <= record.now) return true;
     }
     return false;
+}
+
+/// A gateway knows its application by the addresses of its instances.
+std::vector<Application> upstreams_in(const std::string& served_by) {
+    constexpr std::size_t most_addresses = 64;
+    std::vector<Application> all;
+    if (!served_by.starts_with(upstream_prefix)) return all;
+    std::istringstream addresses(served_by.substr(upstream_prefix.size()));
+    for (std::string address; all.size() < most_addresses && addresses >> address;)
+        all.push_back({base::valid_text(address, 200), {}});
+    return all;
 }
 
 bool is_missing_table(const Error& error) { return lacks_admin_tables(error) || error.code().ends_with("-no-table"); }
@@ -149,22 +163,26 @@ Result<void> EarlierRecords::read_places() {
 
 /// It does not wait for a record, because both applications may start before the first request.
 Result<void> EarlierRecords::check_application() {
-    constexpr std::size_t most_applications = 8;
-    const Application& own = in_.application;
+    constexpr std::size_t most_earlier_applications = 8;
     std::vector<Application>& all = here_.applications;
     if (known_) all = known_->applications;
-    if (!own.is_known() || !here_.service.empty() || std::ranges::count(all, own) > 0) return {};
-    if (!all.empty() && in_.settings.previous_service != config::unnamed_service &&
-        std::ranges::none_of(all, [&](const Application& one) { return one.may_be(own); }))
+    const std::vector<Application> own =
+        in_.application.is_known() ? std::vector{in_.application} : upstreams_in(in_.arrival.served_by);
+    const auto is_noted = [&](const Application& one) { return std::ranges::count(all, one) > 0; };
+    if (!here_.service.empty() || std::ranges::all_of(own, is_noted)) return {};
+    const bool is_same = in_.is_served_already || in_.settings.previous_service == config::unnamed_service ||
+                         std::ranges::find_first_of(all, own, &Application::may_be) != all.end();
+    if (!all.empty() && !is_same)
         return Error(ErrorKind::misconfigured,
                      "operation '" + in_.settings.operation + "' belongs to the application '" + all.front().title() +
-                         "', and this one is '" + own.title() + "', so each would skip what the other has done",
+                         "', and this one is '" + own.front().title() + "', so each would skip what the other has done",
                      {},
                      "if this is the same service, set previous-service: unnamed, which moves no record; if it is "
                      "another one, give it a name with `service`")
             .with_code("other-application");
-    all.insert(all.begin(), own);
-    all.resize(std::min(all.size(), most_applications));
+    std::erase_if(all, [&](const Application& one) { return std::ranges::count(own, one) > 0; });
+    all.resize(std::min(all.size(), most_earlier_applications));
+    all.insert(all.begin(), own.begin(), own.end());
     return {};
 }
 
@@ -391,7 +409,9 @@ Result<void> EarlierRecords::add_possible_moves(std::vector<Location>& locations
 }
 
 void EarlierRecords::warn_of_other_services() {
-    if (known_ && here_.service.empty() && known_->served_by != here_.served_by)
+    // Unlike an upstream, a program's name proves nothing, because one service may consist of several programs.
+    if (known_ && here_.service.empty() && known_->served_by != here_.served_by &&
+        (known_->applications.empty() || !here_.served_by.starts_with(upstream_prefix)))
         warnings_.push_back(
             "two services may share this operation, and would get each other's responses: it was last "
             "registered for " +
@@ -464,7 +484,9 @@ Result<void> EarlierRecords::check_mode() {
     if (!text) return check_unreadable_notes(text.error());
     const auto earlier = OperationNote::read({{}, name, *text}).info;
     if (earlier.mode != "execute" || earlier.on_unknown == "retry") return {};
-    const auto held = has_unknown_outcome(*in_.first_table.admin, name);
+    Result<bool> held = false;
+    for (const Shard& table : in_.tables)
+        if (held && !*held) held = has_unknown_outcome(*table.admin, name);
     if (!held) return held.error();
     if (!*held) return {};
     const HidingChange change{

@@ -28,10 +28,12 @@ public:
         const config::OperationSettings& settings;
         const identify::IdentifyRules& rules;  ///< as configured
         const Shard& first_table;
+        const std::vector<Shard>& tables;
         const std::string& table_id;
         const Arrival& arrival;
         bool reload = false;
         Application application = {};
+        bool is_served_already = false;  ///< by this process, so a new upstream is the same service
     };
 
     EarlierRecords(const EngineContext& context, const Backends& backends, const NoteStore& notes, const Input& input);

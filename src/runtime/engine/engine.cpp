@@ -90,7 +90,9 @@ Result<Operation> Engine::operation(const Policy& policy, const Handler& handler
 Result<Operation> Engine::operation(const Policy& policy, const TransactionRunner* runner,
                                     const ArgNames& arguments) const {
     const runtime::HandlerInfo info{.runner = runner, .arguments = &arguments};
-    auto state = core_->operation(policy, &info);
+    Policy of_function = policy;
+    of_function.has_only_arguments = true;
+    auto state = core_->operation(std::move(of_function), &info);
     if (!state) return std::move(state).error();
     return Operation(*std::move(state));
 }

@@ -251,10 +251,12 @@ Result<std::shared_ptr<OperationState>> OperationRegistry::build(const config::S
                         EarlierRecords::Input{*settings,
                                               configured.rules(),
                                               shards->front(),
+                                              *shards,
                                               *id,
                                               *arrival,
                                               reload,
-                                              {policy.application, policy.program}});
+                                              {policy.application, policy.program},
+                                              find(policy.operation) != nullptr});
         if (auto checked = earlier->check(); !checked) return std::move(checked).error();
     }
     std::optional<OldKeyPeriod> old_keys;

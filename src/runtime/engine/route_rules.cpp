@@ -38,6 +38,15 @@ bool is_unexplained(const Operation& operation, const std::exception_ptr& failur
            !runtime::describe_failure(settings, failure).is_temporary;
 }
 
+bool leaves_key_unstated(const Engine& engine, const Policy& policy) {
+    const config::Settings& all = engine.core()->context()->settings;
+    const auto own = all.operations.find(policy.operation);
+    if (all.where.contains("key-rule") || (own != all.operations.end() && own->second.contains("key-rule")))
+        return false;
+    const auto settings = config::resolve(all, policy);
+    return settings && settings->key == KeyRule() && !settings->key_generator;
+}
+
 bool should_wait_for_double_click(const Engine& engine, const Policy& policy) {
     const config::Settings& all = engine.core()->context()->settings;
     if (policy.on_duplicate || policy.on_finished || all.where.contains("duplicate-handler")) return false;

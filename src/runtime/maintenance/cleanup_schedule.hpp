@@ -40,6 +40,14 @@ public:
     }
     Millis next() const noexcept { return next_; }
 
+    /// True once the start's grace is over, until `catch_up` has been called.
+    bool may_have_missed_run(Millis now) const noexcept { return !has_caught_up_ && now >= not_before_; }
+    /// Starts a run now if one has been due since `last_run`, while no instance was up for it.
+    void catch_up(Millis now, Millis last_run) {
+        has_caught_up_ = true;
+        if (first_after(last_run) <= now) next_ = std::min(next_, now);
+    }
+
     /// `more`: the batch was full, or its time ran out.
     void cleaned(Millis now, Millis took, bool more) {
         if (more)
@@ -51,11 +59,14 @@ public:
 
 private:
     void plan(Millis now) {
-        using namespace std::chrono;
         planned_ = now;
-        const auto at = cron_.next_after(
-            floor<seconds>(sys_time<milliseconds>(milliseconds(now > not_before_ ? now : not_before_))), zone_);
-        next_ = at ? duration_cast<milliseconds>(at->time_since_epoch()).count() : std::numeric_limits<Millis>::max();
+        next_ = first_after(std::max(now, not_before_));
+    }
+
+    Millis first_after(Millis time) const {
+        using namespace std::chrono;
+        const auto at = cron_.next_after(floor<seconds>(sys_time<milliseconds>(milliseconds(time))), zone_);
+        return at ? duration_cast<milliseconds>(at->time_since_epoch()).count() : std::numeric_limits<Millis>::max();
     }
 
     Rules rules_;
@@ -64,6 +75,7 @@ private:
     Millis not_before_;
     Millis planned_ = 0;  ///< when `next_` was last taken from the expression
     Millis next_ = 0;
+    bool has_caught_up_ = false;
 };
 
 }  // namespace nebis::runtime

@@ -7,6 +7,7 @@
 #include "runtime/attempt/coordinator.hpp"
 #include "runtime/attempt/write_marks.hpp"
 #include "runtime/backend/admin_client.hpp"
+#include "runtime/maintenance/cleanup_note.hpp"
 #include "runtime/maintenance/ended_leases.hpp"
 #include "runtime/maintenance/held_keys.hpp"
 #include "runtime/maintenance/record_actions.hpp"
@@ -49,7 +50,7 @@ Scheduler::Scheduler(std::shared_ptr<EngineContext> context, FindOperation find,
 
 Scheduler::~Scheduler() { stop(); }
 
-void Scheduler::add(const Shard& shard) {
+void Scheduler::add(const Shard& shard, const std::string& table_name) {
     const config::SchedulerSettings& settings = context_->settings.scheduler;
     const auto cron = config::Cron::parse(settings.cron);  // checked when the configuration was read
     const auto zone = config::TimeZone::parse(settings.time_zone);
@@ -61,7 +62,7 @@ void Scheduler::add(const Shard& shard) {
     const std::lock_guard lock(mutex_);
     const auto now = Clock::now();
     tables_.push_back(
-        std::make_shared<Table>(Table{shard.store, shard.admin, Recovery(recovery, millis_of(now)),
+        std::make_shared<Table>(Table{table_name, shard.store, shard.admin, Recovery(recovery, millis_of(now)),
                                       Cleanup(cleanup, *cron, wall_millis(), *zone), now + settings.interval}));
     changed_.notify_all();
 }
@@ -296,6 +297,15 @@ void Scheduler::clean_on_schedule(Table& table) {
     const auto took = std::chrono::ceil<milliseconds>(Clock::now() - start);
     const bool files = clean_spill_files();
     table.cleanup.cleaned(wall_millis(), took.count(), cleaned->more || files);
+    if (!cleaned->more && !files) note_cleanup(*table.admin, table.name, wall_millis());
+}
+
+/// A process that is down every night would otherwise keep expired responses for ever.
+void Scheduler::catch_up_with_cleanup(Table& table) {
+    const auto last_run = read_last_cleanup(*table.admin, table.name);
+    const StoreMillis now = wall_millis();
+    if (!last_run) note_cleanup(*table.admin, table.name, now);
+    table.cleanup.catch_up(now, last_run.value_or(now));
 }
 
 Scheduler::Clock::time_point Scheduler::tick() {
@@ -314,6 +324,7 @@ Scheduler::Clock::time_point Scheduler::tick() {
                 table->recovery.postponed(millis_of(Clock::now()));
             }
         }
+        if (table->cleanup.may_have_missed_run(wall_millis())) catch_up_with_cleanup(*table);
         if (table->cleanup.due(wall_millis()) && run_keeper(true)) clean_on_schedule(*table);
         if (Clock::now() >= table->next_count) {
             count(*table);

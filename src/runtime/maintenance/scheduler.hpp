@@ -36,7 +36,7 @@ public:
     Scheduler(std::shared_ptr<EngineContext> context, FindOperation find, LongestLease longest, ListOperations list);
     ~Scheduler();
 
-    void add(const Shard& shard);
+    void add(const Shard& shard, const std::string& table_name);
     /// Retries a failed eviction until it succeeds. Returns false if too many are pending.
     bool evict_later(std::shared_ptr<GateClient> gate, std::string trace_id, std::string lock_name);
     void run_in_background();
@@ -57,6 +57,7 @@ public:
 
 private:
     struct Table {
+        std::string name;
         std::shared_ptr<StoreClient> store;
         std::shared_ptr<AdminClient> admin;
         Recovery recovery;
@@ -80,6 +81,7 @@ private:
     void start_keeper();
     bool run_keeper(bool before_cleanup);
     void clean_on_schedule(Table& table);
+    static void catch_up_with_cleanup(Table& table);
     bool clean_spill_files() const;
     void resolve_hooked(StoreClient& store, const Record& record);
     void count(Table& table);

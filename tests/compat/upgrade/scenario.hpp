@@ -130,7 +130,7 @@ inline std::vector<Case> cases() {
         request_case("query noise with key",
                      [](Try one) { return post("text/xml", "<a/>", one.id, one.retry ? "nonce=2" : "nonce=1"); },
                      {"/nonce"}),
-        call_case("empty optional", {},
+        call_case("empty optional", nebis::all_parameters(),
                   [](Try one) {
                       return Pay{one.id, "A", std::nullopt};
                   }),
@@ -138,7 +138,7 @@ inline std::vector<Case> cases() {
                   [](Try one) {
                       return Pay{one.id, "A", std::nullopt};
                   }),
-        call_case("private member", {},
+        call_case("private member", nebis::all_parameters(),
                   [](Try one) {
                       Money money(500);
                       money.currency += std::to_string(one.id);
@@ -146,8 +146,9 @@ inline std::vector<Case> cases() {
                   }),
         {"new optional",
          [](const nebis::Engine& engine, Try one, const std::string& answer) {
-             return one.retry ? call(engine, "new optional", {}, TipWithNote{one.id, std::nullopt}, answer)
-                              : call(engine, "new optional", {}, Tip{one.id}, answer);
+             return one.retry ? call(engine, "new optional", nebis::all_parameters(), TipWithNote{one.id, std::nullopt},
+                                     answer)
+                              : call(engine, "new optional", nebis::all_parameters(), Tip{one.id}, answer);
          }},
     };
 }

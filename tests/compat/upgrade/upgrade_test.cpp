@@ -57,7 +57,7 @@ protected:
             EXPECT_EQ(one.send(on, {id, false}, answer).outcome, Outcome::fresh) << one.name;
     }
     static Outcome transfer(const nebis::Engine& on, long id, const char* request_id) {
-        return call(on, "empty optional", {}, Pay{id, request_id, "note"}, "new").outcome;
+        return call(on, "empty optional", nebis::all_parameters(), Pay{id, request_id, "note"}, "new").outcome;
     }
 
     nebis::test::TemporaryFolder folder_;
@@ -153,8 +153,8 @@ TEST_F(Upgrade, a_new_request_reserves_its_old_key_while_old_records_remain) {
 TEST_F(Upgrade, batches_and_operators_find_old_records) {
     load_old_records();
     const nebis::Engine upgraded = engine();
-    const auto pay = upgraded.idempotent({.operation = "empty optional"}, nebis::args("request"),
-                                         [](const Pay&) { return std::string("new"); });
+    const auto pay = upgraded.idempotent({.operation = "empty optional", .key = nebis::all_parameters()},
+                                         nebis::args("request"), [](const Pay&) { return std::string("new"); });
     const Pay old{1, "A", std::nullopt}, other{2, "A", std::nullopt};
     const auto answers = pay.batch({{old}, {other}, {other}});
     EXPECT_EQ(answers.at(0).value, "old");

@@ -96,7 +96,7 @@ TEST_P(Clocks, C46_fault_46_summer_time_a_leap_second_and_2038_change_nothing) {
 }
 
 TEST_P(Clocks, a_server_whose_clock_was_never_set_is_refused_at_the_start) {
-    redis::StoreOptions alone;
+    redis::StoreOptions alone{.require_durable_commits = false};
     alone.servers.addresses = {redis.address()};
     alone.servers.credentials = redis_store_user();
     const std::shared_ptr<Store> stores[] = {database->store(database->server().address(), "idempotent_record"),

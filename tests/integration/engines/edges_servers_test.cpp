@@ -25,7 +25,7 @@ class EdgesOnServers : public testing::TestWithParam<std::string> {
 protected:
     std::shared_ptr<Store> store() {
         if (database_) return database_->store(database_->server().address(), "idempotent_record");
-        redis::StoreOptions records;
+        redis::StoreOptions records{.require_durable_commits = false};
         records.servers.addresses = {redis_.address()};
         records.servers.credentials = redis_store_user();
         return redis::store(records).value();
@@ -103,7 +103,8 @@ TEST_P(EdgesOnServers, requests_are_compared_by_key_alone_or_corrected_after_a_f
 
 TEST_P(EdgesOnServers, a_batch_runs_its_handlers_in_item_order) {
     std::vector<int> ran, expected;
-    const auto note = engine().idempotent({.operation = "note"}, args("n"), [&](int n) { ran.push_back(n); });
+    const auto note =
+        engine().idempotent({.operation = "note", .key = "#n"}, args("n"), [&](int n) { ran.push_back(n); });
     for (int n = 0; n < 40; n += 2) {
         (void)note.batch({{n}, {n + 1}});
         expected.insert(expected.end(), {n, n + 1});

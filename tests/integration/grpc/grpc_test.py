@@ -37,6 +37,8 @@ class Cases:
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
+        (cls.folder / "nebis.yaml").write_text(json.dumps(
+            {"nebis": {"idempotent": {"operations": {"bank.Bank/PayByContent": {"key-rule": "automatic"}}}}}))
         cls.ports = [cls.launch(cls.api)[1][0] for _ in range(3)]
         cls.channels = [cls.enterClassContext(connect(port)) for port in cls.ports]
 
@@ -385,6 +387,10 @@ class Wrapping(ServerTest):
 
     def test_mark_mode_needs_no_other_setting(self):
         self.assertEqual(self.wrap("bank.Bank/PayOrder", "#request.order_id", "mode=mark"), "bank.Bank/PayOrder\n")
+
+    def test_a_method_must_name_its_key_or_choose_the_fallback_to_its_content(self):
+        self.assertIn("names no key", self.wrap("bank.Bank/Pay", ""))
+        self.assertEqual(self.wrap("bank.Bank/PayLater", "", "key-rule=automatic"), "bank.Bank/PayLater\n")
 
     def test_mistakes_are_refused(self):
         self.assertIn("a streaming method cannot be replayed", self.wrap("bank.Bank/Watch"))

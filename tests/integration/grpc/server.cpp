@@ -140,7 +140,10 @@ int main(int argc, char** argv) try {
     const auto engine =
         nebis::Engine::open("nebis.yaml", {.sets = {words.begin() + (wrap ? 3 : 1), words.end()}}).value();
     if (wrap)
-        std::cout << Pay(engine, words.at(1), {.key = words.at(2)}, pay).operation().name() << '\n';
+        std::cout << Pay(engine, words.at(1), {.key = words.at(2).empty() ? nebis::KeyRule() : words.at(2)}, pay)
+                         .operation()
+                         .name()
+                  << '\n';
     else if (words[0] == "callback")
         serve(Service<bank::Bank::CallbackService, grpc::CallbackServerContext, grpc::ServerUnaryReactor*>(engine));
     else

@@ -23,6 +23,17 @@ TEST_F(HttpRoutes, B054_unprotected_routes_pass) {
     EXPECT_EQ(request("GET", "/orders/7").header("Set-Cookie"), "a=1");
 }
 
+TEST_F(HttpRoutes, a_repeat_without_a_key_is_refused_after_another_request) {
+    open().post("/valve", Policy{.operation = "valve"}, [this](const Request& request) {
+        ++runs;
+        return Reply{200, request.body};
+    });
+    serve();
+    for (const char* state : {"open", "shut"}) EXPECT_EQ(request("POST", "/valve", {}, state).body, state);
+    EXPECT_EQ(word(request("POST", "/valve", {}, "open")), "duplicate");
+    EXPECT_EQ(runs, 2);
+}
+
 TEST_F(HttpRoutes, B055_options_and_unknown_routes) {
     serve_orders();
     const auto options = request("OPTIONS", "/orders", {{"Origin", "http://x"}});

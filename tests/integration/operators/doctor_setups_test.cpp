@@ -55,9 +55,13 @@ TEST_F(DoctorSetup, shows_the_cautions_of_a_Redis_store_and_refuses_a_user_that_
     const auto user = redis_store_user();
     server.ask({"ACL", "SETUSER", user.username, "resetkeys", "~shop:idempotent:*"});
     const std::string settings = "key-prefix: 'shop:', datasources: {primary: " + redis_at(server, user) + "}";
+    const Ended forgetful = doctor(settings);
+    EXPECT_EQ(forgetful.code, 5);
+    EXPECT_THAT(forgetful.err, HasSubstr("appendonly yes"));
+    server.ask({"CONFIG", "SET", "appendonly", "yes"});
     const Ended accepted = doctor(settings);
     EXPECT_EQ(accepted.code, 0) << accepted.err;
-    EXPECT_THAT(accepted.err, HasSubstr("appendonly yes"));
+    EXPECT_THAT(accepted.err, HasSubstr("appendfsync always"));
     server.ask({"ACL", "SETUSER", user.username, "-@write"});
     const Ended refused = doctor(settings);
     EXPECT_EQ(refused.code, 5);

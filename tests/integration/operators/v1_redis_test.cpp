@@ -108,6 +108,7 @@ TEST_F(V1Redis, S40_scan_counts_by_kind_and_changes_nothing) {
 
 TEST_F(V1Redis, clean_leaves_the_records_of_a_redis_store) {
     std::ofstream(folder_.file("store.yaml")) << "nebis: {idempotent: {datasources: {primary: {driver: redis, "
+                                                 "require-durable-commits: false, "
                                                  "username: nebis-store, password: store-secret, address: '"
                                               << redis_.address() << "'}}}}";
     {

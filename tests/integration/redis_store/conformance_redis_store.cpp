@@ -70,6 +70,7 @@ private:
     std::shared_ptr<Store> open(const std::string& table) {
         StoreOptions options = options_();
         options.table = table;
+        options.require_durable_commits = false;
         return nebis::redis::store(std::move(options)).value();
     }
 

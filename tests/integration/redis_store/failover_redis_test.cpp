@@ -30,6 +30,7 @@ protected:
         redis::StoreOptions made;
         made.servers = all.options(nebis::test::redis_store_user());
         made.wait_replicas = wait_replicas;
+        made.require_durable_commits = false;
         made.wait_timeout = milliseconds(1'000);
         return made;
     }

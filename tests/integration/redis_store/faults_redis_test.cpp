@@ -173,6 +173,49 @@ TEST(RedisStoreFaults, a_Redis_of_32_bits_is_refused) {
     EXPECT_EQ(out.error().code(), "redis-version") << out.error().text();
 }
 
+redis::StoreOptions durable_store_at(const RedisServer& server) {
+    auto options = store_at(server.address());
+    options.require_durable_commits = true;
+    return options;
+}
+
+TEST(RedisStoreFaults, a_Redis_that_forgets_its_records_in_a_crash_is_refused) {
+    for (const bool appends : {false, true}) {
+        RedisServer server({"--appendonly", appends ? "yes" : "no", "--appendfsync", "always"});
+        const auto verified = redis::store(durable_store_at(server)).value()->verify(soon());
+        EXPECT_EQ(verified ? "accepted" : verified.error().code(), appends ? "accepted" : "redis-not-durable");
+
+        const Table table(server);
+        ASSERT_TRUE(acquired(table.begin("k")));
+        server.kill();
+        server.start();
+        Result<BeginOutcome> retry = BeginOutcome{};
+        ASSERT_TRUE(eventually([&] { return (retry = table.begin("k", 2)).has_value(); }));
+        EXPECT_EQ(acquired(retry), !appends);
+    }
+}
+
+TEST(RedisStoreFaults, no_key_is_claimed_while_a_running_Redis_is_set_to_forget) {
+    RedisServer server({"--maxmemory", "100mb", "--appendonly", "yes"});
+    const Table table(durable_store_at(server));
+    struct Change {
+        std::string name, bad, good, code;
+    };
+    for (const Change& change : {Change{"maxmemory-policy", "allkeys-lru", "noeviction", "redis-evicts"},
+                                 Change{"appendonly", "no", "yes", "redis-not-durable"}}) {
+        const auto running = table.begin(change.name);
+        ASSERT_TRUE(acquired(running));
+        server.ask({"CONFIG", "SET", change.name, change.bad});
+        ASSERT_TRUE(table.session().recover({}, soon()));
+        const auto refused = table.begin(change.code);
+        ASSERT_FALSE(refused);
+        EXPECT_EQ(refused.error().code(), change.code);
+        EXPECT_TRUE(table.finish(finish_of(change.name, running->version, made)).value().applied);
+        server.ask({"CONFIG", "SET", change.name, change.good});
+        EXPECT_TRUE(acquired(table.begin(change.code)));
+    }
+}
+
 TEST(RedisStoreFaults, a_Redis_that_evicts_is_refused_and_one_that_may_forget_is_cautioned_about) {
     RedisServer server({"--maxmemory", "100mb"});
     for (const char* policy : {"allkeys-lru", "allkeys-lfu", "allkeys-random", "volatile-lru", "volatile-ttl"}) {
@@ -187,7 +230,6 @@ TEST(RedisStoreFaults, a_Redis_that_evicts_is_refused_and_one_that_may_forget_is
     EXPECT_TRUE(says(cautions_of(server), "would evict records")) << "as soon as it gets a limit";
     server.ask({"CONFIG", "SET", "maxmemory-policy", "noeviction"});
     EXPECT_FALSE(says(cautions_of(server), "evict"));
-    EXPECT_TRUE(says(cautions_of(server), "no append-only file"));
     server.ask({"CONFIG", "SET", "appendonly", "yes"});
     EXPECT_TRUE(says(cautions_of(server), "replies before it syncs its append-only file"));
     server.ask({"CONFIG", "SET", "appendfsync", "always"});

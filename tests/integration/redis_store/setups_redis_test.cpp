@@ -79,7 +79,7 @@ TEST_F(RedisStoreReplica, a_replica_is_refused_even_if_it_accepts_writes) {
 
 TEST(RedisStoreSetup, a_cluster_does_not_confirm_a_read_while_the_replica_lacks_the_record) {
     Cluster cluster;
-    redis::StoreOptions options;
+    redis::StoreOptions options{.require_durable_commits = false};
     options.servers = cluster.options(redis_store_user());
     const auto patient = with_one_replica(options, seconds(15));
     ASSERT_TRUE(eventually([&] { return Table(patient).begin("k").has_value(); }));
@@ -96,7 +96,7 @@ TEST(RedisStoreSetup, a_cluster_does_not_confirm_a_read_while_the_replica_lacks_
 
 TEST(RedisStoreSetup, a_planned_failover_is_followed_while_the_old_master_still_accepts_writes) {
     Sentinels all;
-    redis::StoreOptions options;
+    redis::StoreOptions options{.require_durable_commits = false};
     options.servers = all.options(redis_store_user());
     const Table table(options);
     ASSERT_TRUE(acquired(table.begin("before")));

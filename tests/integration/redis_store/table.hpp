@@ -20,6 +20,7 @@ inline redis::StoreOptions store_at(const std::string& address, const std::strin
     options.servers.credentials = redis_store_user();
     options.servers.connect_timeout = std::chrono::seconds(10);
     options.table = table;
+    options.require_durable_commits = false;
     return options;
 }
 

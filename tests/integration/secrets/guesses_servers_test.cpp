@@ -124,7 +124,7 @@ TEST(GuessesOnRedis, C56_how_long_a_mismatch_takes_says_nothing_of_the_first_req
     const RedisServer server;
     redis::Options front;
     front.addresses = {server.address()};
-    redis::StoreOptions behind;
+    redis::StoreOptions behind{.require_durable_commits = false};
     behind.servers = front;
     front.credentials = test::redis_lock_user();
     behind.servers.credentials = test::redis_store_user();

@@ -177,6 +177,28 @@ TEST_P(PaymentInTransaction, is_stuck_with_a_price_that_changes_before_the_retry
 
 NEBIS_ON_SQL(PaymentInTransaction);
 
+TEST(DeadAttempt, holds_no_key_for_a_write_that_its_rollback_has_left) {
+    const SqlServer& server = SqlServer::shared("mariadb");
+    const std::string records = RecordTable::fresh_name(), rows = records + "_rows";
+    server.session()->run("CREATE TABLE " + rows + " (id VARCHAR(50)) ENGINE=MyISAM");
+    const SqlDatabase sql = server.database();
+    const Engine engine =
+        Engine::make({.store = sql.store(records),
+                      .options = {.sets = {"budget-millis=20s", "lock-expire-millis=60s"}, .use_environment = false},
+                      .log = [](const std::string&) {}})
+            .value();
+    const auto body = [&](const std::string& order, void* transaction) {
+        EXPECT_EQ(server.error_of(transaction, "INSERT INTO " + rows + " VALUES ('" + order + "')"), "");
+    };
+    CrashTest test(engine, engine.idempotent({.operation = "order", .key = "#order"}, args("order"),
+                                             Atomic<void*, decltype(body)>{sql.runner, body}));
+    test.effect("rows", [&] { return std::stoi(server.session()->run("SELECT count(*) FROM " + rows)); });
+    const CrashReport report = test.run();
+    const auto row = std::ranges::find(report.rows, "die before the commit of order", &CrashReport::Row::scenario);
+    ASSERT_NE(row, report.rows.end()) << report.text();
+    EXPECT_EQ(row->verdict, CrashReport::Verdict::doubled) << report.text();
+}
+
 TEST_P(RealKills, leave_what_the_crash_test_reports) {
     CrashReport report;
     {

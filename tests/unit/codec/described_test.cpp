@@ -42,9 +42,9 @@ struct IdOnly {
 BOOST_DESCRIBE_STRUCT(IdOnly, (), (id))
 
 TEST(DescribedArguments, private_members_count) {
-    const auto send = make_engine().idempotent({.operation = "send"}, args("money"), [](const Money& money) {
-        return "sent " + std::to_string(money.cents());
-    });
+    const auto send =
+        make_engine().idempotent({.operation = "send", .key = all_parameters()}, args("money"),
+                                 [](const Money& money) { return "sent " + std::to_string(money.cents()); });
     EXPECT_EQ(send(Money(500)), "sent 500");
     EXPECT_EQ(send(Money(90000)), "sent 90000");
     EXPECT_EQ(send.call(Money(500)).answer.outcome, Outcome::replayed);
@@ -60,8 +60,8 @@ public:
 };
 
 TEST(DescribedArguments, hidden_members_of_a_private_base_count_and_are_replayed) {
-    const auto copy =
-        make_engine().idempotent({.operation = "copy"}, args("wallet"), [](Wallet wallet) { return wallet; });
+    const auto copy = make_engine().idempotent({.operation = "copy", .key = all_parameters()}, args("wallet"),
+                                               [](Wallet wallet) { return wallet; });
     EXPECT_EQ(copy.call(Wallet(1, 7)).answer.outcome, Outcome::fresh);
     EXPECT_EQ(copy.call(Wallet(2, 7)).answer.outcome, Outcome::fresh);
     const auto again = copy.call(Wallet(2, 7));
@@ -70,7 +70,7 @@ TEST(DescribedArguments, hidden_members_of_a_private_base_count_and_are_replayed
 }
 
 TEST(DescribedArguments, a_new_empty_optional_does_not_change_the_request) {
-    for (const KeyRule& key : {KeyRule(), KeyRule("#pay.id"), KeyRule("#pay")}) {
+    for (const KeyRule& key : {all_parameters(), KeyRule("#pay.id"), KeyRule("#pay")}) {
         const Engine engine = make_engine();
         int runs = 0;
         const Policy policy{.operation = "pay", .key = key};
@@ -97,7 +97,7 @@ TEST(DescribedArguments, a_derived_object_is_never_keyed_by_the_members_of_its_b
     const Engine engine = make_engine();
     const auto run = [](const Payment&) { return 1; };
     for (const char* operation : {"all", "whole"}) {
-        const KeyRule key = operation == std::string("all") ? KeyRule() : KeyRule("#payment");
+        const KeyRule key = operation == std::string("all") ? all_parameters() : KeyRule("#payment");
         const auto pay = engine.idempotent({.operation = operation, .key = key}, args("payment"), run);
         EXPECT_EQ(pay(Payment()), 1);
         EXPECT_THAT(pay.call(CardPayment()).answer.error.value().text(), HasSubstr("derived class"));
@@ -112,8 +112,8 @@ TEST(DescribedResults, any_number_and_any_bytes_reach_the_first_caller_and_the_d
                                         {std::numeric_limits<double>::infinity(), std::string("\0\xed\xa0\x80", 4)},
                                         {-0.0, "\"\\"},
                                         {std::nan(""), ""}};
-    const auto read =
-        make_engine().idempotent({.operation = "read"}, args("i"), [&](std::size_t i) { return readings[i]; });
+    const auto read = make_engine().idempotent({.operation = "read", .key = all_parameters()}, args("i"),
+                                               [&](std::size_t i) { return readings[i]; });
     for (std::size_t i = 0; i < 2 * readings.size(); ++i) {
         const Reading &expected = readings[i / 2], got = read(i / 2);
         EXPECT_EQ(Codec<double>::encode(got.value), Codec<double>::encode(expected.value));
@@ -126,14 +126,71 @@ struct WithHandle {
     const void* handle = nullptr;
 };
 BOOST_DESCRIBE_STRUCT(WithHandle, (), (id))
+NEBIS_OMIT(WithHandle, handle)
 
 TEST(DescribedResults, the_first_caller_gets_the_handlers_own_object) {
     const int resource = 0;
-    const auto open = make_engine().idempotent({.operation = "open"}, args("id"), [&](long id) {
-        return WithHandle{id, &resource};
-    });
+    const auto open =
+        make_engine().idempotent({.operation = "open", .key = all_parameters()}, args("id"), [&](long id) {
+            return WithHandle{id, &resource};
+        });
     EXPECT_EQ(open(1).handle, &resource);
     EXPECT_EQ(open(1).handle, nullptr);
+}
+
+struct Tag {};
+struct Price {
+    explicit Price(long amount) : cents(amount) {}
+    long cents;
+};
+struct Tagged : Tag {
+    std::optional<IdOnly> id;
+    std::vector<Tagged> parts;
+};
+BOOST_DESCRIBE_STRUCT(Tagged, (), (id, parts))
+struct WithoutPayee {
+    std::optional<std::string> to;
+    long cents;
+};
+BOOST_DESCRIBE_STRUCT(WithoutPayee, (), (cents))
+struct WithoutBase : IdOnly {
+    long cents;
+};
+BOOST_DESCRIBE_STRUCT(WithoutBase, (), (cents))
+struct WithBase : IdOnly {
+    long cents;
+};
+BOOST_DESCRIBE_STRUCT(WithBase, (IdOnly), (cents))
+struct WithoutPrices {
+    long id;
+    Price net, gross;
+};
+BOOST_DESCRIBE_STRUCT(WithoutPrices, (), (id))
+struct Named {
+    long id;
+    char buffer[2][3];
+    long& counter;
+    unsigned flag : 1;
+    std::unique_ptr<long> cache;
+};
+BOOST_DESCRIBE_STRUCT(Named, (), (id))
+NEBIS_OMIT(Named, buffer, counter, flag, cache)
+struct PartlyNamed {
+    long id;
+    long& counter;
+    std::string to;
+};
+BOOST_DESCRIBE_STRUCT(PartlyNamed, (), (id))
+NEBIS_OMIT(PartlyNamed, counter)
+
+TEST(DescribedMembers, one_that_is_neither_described_nor_named_is_found) {
+    EXPECT_TRUE(detail::omits_member<WithoutPayee>());
+    EXPECT_TRUE(detail::omits_member<WithoutBase>());
+    EXPECT_TRUE(detail::omits_member<WithoutPrices>());
+    EXPECT_TRUE(detail::omits_member<PartlyNamed>());
+    EXPECT_FALSE(detail::omits_member<Tagged>());
+    EXPECT_FALSE(detail::omits_member<WithBase>());
+    EXPECT_FALSE(detail::omits_member<Named>());
 }
 
 TEST(DescribedResults, unknown_members_are_ignored_and_a_missing_optional_is_empty) {

@@ -56,7 +56,7 @@ TEST(OutputParameters, reach_the_duplicate) {
 }
 
 TEST(OutputParameters, are_stored_by_a_batch_and_for_a_function_without_a_result) {
-    const auto fill = make_engine().idempotent({.operation = "fill"}, args("id", "out"),
+    const auto fill = make_engine().idempotent({.operation = "fill", .key = all_parameters()}, args("id", "out"),
                                                [](int id, std::vector<int>& out) { out.push_back(id); });
     EXPECT_TRUE(fill.batch({{3, {}}}).at(0).done);
     std::vector<int> out;
@@ -83,8 +83,9 @@ TEST(OutputParameters, one_without_a_codec_works_unchanged_and_is_reported_when_
 }
 
 TEST(OutputParameters, too_large_to_store_is_reported_to_the_duplicate) {
-    const auto fill = make_engine().idempotent({.operation = "fill", .max_response_bytes = 16U}, args("id", "out"),
-                                               [](int, std::string& out) { out.assign(100, 'x'); });
+    const auto fill =
+        make_engine().idempotent({.operation = "fill", .key = all_parameters(), .max_response_bytes = 16U},
+                                 args("id", "out"), [](int, std::string& out) { out.assign(100, 'x'); });
     std::string first, second;
     fill(1, first);
     EXPECT_EQ(first.size(), 100U);
@@ -106,7 +107,7 @@ TEST(Parameters, the_callback_shape_copies_the_text_of_a_view) {
         void post(std::function<void()> task) override { tasks.push_back(std::move(task)); }
         std::vector<std::function<void()>> tasks;
     } later;
-    const auto join = make_engine().idempotent({.operation = "join"}, args("a", "b"),
+    const auto join = make_engine().idempotent({.operation = "join", .key = all_parameters()}, args("a", "b"),
                                                [](std::string_view a, const char* b) { return std::string(a) + b; });
     std::string text = "kept", result;
     join.async(
@@ -118,13 +119,15 @@ TEST(Parameters, the_callback_shape_copies_the_text_of_a_view) {
 }
 
 TEST(Parameters, a_users_specialisation_for_a_container_wins) {
-    const auto count = make_engine().idempotent({.operation = "count"}, args("tags"), [](const std::set<Tags>&) {});
+    const auto count = make_engine().idempotent({.operation = "count", .key = all_parameters()}, args("tags"),
+                                                [](const std::set<Tags>&) {});
     EXPECT_EQ(count.request({{"a"}, {"b"}}).body, R"({"tags":2})");
 }
 
 TEST(Parameters, a_name_may_be_used_once) {
-    EXPECT_THROW((void)make_engine().idempotent({.operation = "add"}, args("n", "n"), [](int, int) {}),
-                 IdempotentException);
+    EXPECT_THROW(
+        (void)make_engine().idempotent({.operation = "add", .key = all_parameters()}, args("n", "n"), [](int, int) {}),
+        IdempotentException);
 }
 
 }  // namespace

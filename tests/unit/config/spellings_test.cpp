@@ -246,26 +246,43 @@ TEST(CorsRows, origins_are_checked) {
                 HasSubstr("cannot be combined"));
 }
 
-TEST(SqlitePath, a_new_file_outside_the_configurations_folder_earns_a_warning) {
-    namespace fs = std::filesystem;
-    const test::TemporaryFolder configuration;
-    const test::TemporaryFolder elsewhere;
-    const auto warnings = [&](const std::string& working_directory, const std::string& path) {
-        std::ofstream(configuration.file("nebis.yaml")) << under_root("datasources.primary.path: " + path);
-        const auto before = fs::current_path();
-        fs::current_path(working_directory);
-        const auto settings = load(configuration.file("nebis.yaml"));
-        fs::current_path(before);
-        EXPECT_EQ(settings.value().data_sources.at("primary").values.at("path"), path);
-        return settings.value().warnings;
-    };
-    EXPECT_THAT(warnings(elsewhere.path(), "shop.db"),
-                ElementsAre(AllOf(HasSubstr(elsewhere.file("shop.db")), HasSubstr("working directory"))));
-    EXPECT_THAT(warnings(configuration.path(), "shop.db"), IsEmpty());
-    EXPECT_THAT(warnings(configuration.path(), "data/shop.db"), IsEmpty());
-    EXPECT_THAT(warnings(elsewhere.path(), elsewhere.file("shop.db")), IsEmpty());
-    std::ofstream(elsewhere.file("shop.db")) << "";
-    EXPECT_THAT(warnings(elsewhere.path(), "shop.db"), IsEmpty());
+class SqlitePath : public testing::Test {
+protected:
+    /// The path of the default data source, or the error.
+    std::string path_from(const std::string& working_directory, const std::string& settings,
+                          const LoadOptions& options = {}) const {
+        std::ofstream(home_.file("nebis.yaml")) << under_root(settings);
+        const auto before = std::filesystem::current_path();
+        std::filesystem::current_path(working_directory);
+        const auto loaded = load(home_.file("nebis.yaml"), options);
+        std::filesystem::current_path(before);
+        return loaded ? loaded->data_sources.at("primary").values.at("path") : loaded.error().text();
+    }
+
+    const test::TemporaryFolder home_;
+    const test::TemporaryFolder elsewhere_;
+    const std::string shop_ = "datasources.primary.path: shop.db";
+};
+
+TEST_F(SqlitePath, starts_at_the_folder_of_the_file_that_names_it) {
+    EXPECT_EQ(path_from(home_.path(), shop_), "shop.db");
+    EXPECT_EQ(path_from(elsewhere_.path(), shop_), home_.file("shop.db"));
+    EXPECT_EQ(path_from(elsewhere_.path(), "datasources.primary.url: sqlite:shop.db"), home_.file("shop.db"));
+    EXPECT_EQ(path_from(elsewhere_.path(), shop_, {.sets = {"datasources.primary.path=own.db"}}), "own.db");
+}
+
+TEST_F(SqlitePath, a_database_in_the_working_directory_is_kept_and_two_are_refused) {
+    std::ofstream(elsewhere_.file("shop.db")) << "";
+    EXPECT_EQ(path_from(elsewhere_.path(), shop_), "shop.db");
+    std::ofstream(home_.file("shop.db")) << "";
+    EXPECT_THAT(path_from(elsewhere_.path(), shop_),
+                AllOf(HasSubstr("two databases"), HasSubstr(home_.file("shop.db"))));
+}
+
+TEST_F(SqlitePath, the_default_database_is_found_beside_the_file) {
+    EXPECT_EQ(path_from(elsewhere_.path(), "service: shop"), "nebis.db");
+    std::ofstream(home_.file("nebis.db")) << "";
+    EXPECT_EQ(path_from(elsewhere_.path(), "service: shop"), home_.file("nebis.db"));
 }
 
 }  // namespace

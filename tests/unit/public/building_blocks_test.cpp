@@ -97,8 +97,8 @@ TEST_F(BuildingBlocks, an_own_runner_does_not_give_one_callers_response_to_anoth
 }
 
 TEST_F(BuildingBlocks, a_record_is_finished_with_the_table_and_retention_of_its_operation) {
-    const auto pay =
-        engine_.idempotent({.operation = "pay", .retention = 168h}, args("way"), [&](int way, Execution& execution) {
+    const auto pay = engine_.idempotent(
+        {.operation = "pay", .key = "#way", .retention = 168h}, args("way"), [&](int way, Execution& execution) {
             const Response response{200, {}, {}};
             sql("BEGIN IMMEDIATE");
             if (way == 0) sqlite::finish_in(execution, own_, response).value();
@@ -116,7 +116,7 @@ TEST_F(BuildingBlocks, a_record_is_finished_with_the_table_and_retention_of_its_
 }
 
 TEST_F(BuildingBlocks, a_returned_error_rolls_an_atomic_body_back) {
-    const auto pay = engine_.idempotent({.operation = "pay"}, args("order"),
+    const auto pay = engine_.idempotent({.operation = "pay", .key = "#order"}, args("order"),
                                         fallible(sqlite::atomic(db_, [&](long, sqlite3* tx) -> Result<int> {
                                             run_statement(tx, {"INSERT INTO paid VALUES (1)", {}});
                                             if (++runs_ == 1) return Error(ErrorKind::unavailable, "half-way");

@@ -160,8 +160,9 @@ TEST_F(FunctionShapes, a_dropped_callback_is_unknown_and_an_exception_keeps_its_
 }
 
 TEST_F(FunctionShapes, a_request_that_ends_later_can_have_a_callback_for_abandoned_requests) {
-    const auto checkout = engine_.idempotent({.operation = "checkout", .steps = {"a"}}, nebis::args("order"),
-                                             nebis::later([](long order, nebis::Done<long> done) { done(order); }));
+    const auto checkout =
+        engine_.idempotent({.operation = "checkout", .key = "#order", .steps = {"a"}}, nebis::args("order"),
+                           nebis::later([](long order, nebis::Done<long> done) { done(order); }));
     const auto watch = nebis::on_abandoned(checkout, [](const auto&) { return nebis::AbandonedAction::resume; });
     EXPECT_EQ(checkout(4), 4);
 }

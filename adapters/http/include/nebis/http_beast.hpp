@@ -60,7 +60,10 @@ public:
     template <class Fn>
     Protected(Engine engine, const Policy& policy, Fn handler, Presentation presentation)
         : handler_(std::make_shared<const Handler>(detail::handler_of(std::move(handler)))),
-          route_(Route::Parts{engine, engine.operation(policy, *handler_).value(), std::move(presentation)}) {}
+          route_(Route::Parts{.engine = engine,
+                              .operation = engine.operation(policy, *handler_).value(),
+                              .presentation = std::move(presentation),
+                              .checks_keyless_repeats = !policy.on_finished}) {}
 
     /// Runs the request through the engine. The route's handler runs on `handlers`, and the completion handler gets the
     /// Response on its own executor. Signal `gone` when the client disconnects, so that a waiting duplicate stops

@@ -107,6 +107,30 @@ TEST(Wrapped, S3_an_unknown_argument_in_the_key_is_told_when_it_is_wrapped) {
                 HasSubstr("#body"));
 }
 
+TEST(Wrapped, a_function_must_name_its_key) {
+    const Engine engine = memory_engine("nebis: {idempotent: {operations: {pay: {key-expression: '#user'}}}}");
+    EXPECT_THAT(refusal(engine, {.operation = "topUp"}, "user", "cents"),
+                AllOf(HasSubstr("names no key"), HasSubstr("nebis::all_parameters()")));
+    EXPECT_EQ(refusal(engine, {.operation = "topUp", .key = "#user"}, "user", "cents"), "taken");
+    EXPECT_EQ(refusal(engine, {.operation = "pay"}, "user", "cents"), "taken");
+}
+
+TEST(Wrapped, all_parameters_shares_its_records_with_a_function_that_named_no_key) {
+    const auto store = memory::store();
+    const Engine old = engine_on(store);
+    const Operation keyless = old.operation({.operation = "topUp"}).value();
+    const Handler old_body([](const Request&, Execution&) { return Response{200, {}, Codec<long>::encode(1), false}; });
+    const auto top_up = engine_on(store).idempotent({.operation = "topUp", .key = all_parameters()},
+                                                    args("user", "cents"), [](long, long) { return 2L; });
+    EXPECT_EQ(old.run(keyless, top_up.request(7, 1000), old_body).outcome, Outcome::fresh);
+    EXPECT_EQ(top_up(7, 1000), 1);
+    EXPECT_EQ(top_up(8, 1000), 2);
+    const Engine rolled_back = engine_on(store);
+    EXPECT_EQ(rolled_back.run(rolled_back.operation({.operation = "topUp"}).value(), top_up.request(8, 1000), old_body)
+                  .outcome,
+              Outcome::replayed);
+}
+
 TEST(Wrapped, S34_a_key_generator_given_in_code_makes_the_key) {
     struct ByOrder : KeyGenerator {
         Result<std::string> generate(const Request& request) const override { return request.text("/order"); }

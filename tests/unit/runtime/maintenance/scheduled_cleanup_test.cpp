@@ -47,10 +47,11 @@ protected:
     ~ScheduledCleanup() override { ahead = 0ns; }
 
     /// With a record whose retention is over.
-    Engine started_at(std::chrono::sys_seconds time, bool background, std::vector<std::string> sets = {}) {
+    Engine started_at(std::chrono::sys_seconds time, bool background, std::vector<std::string> sets = {},
+                      std::shared_ptr<Store> store = {}) {
         set_clock(time);
         Engine::Parts parts;
-        parts.store = memory::store({.clock = store_clock_});
+        parts.store = store ? std::move(store) : new_store();
         parts.configuration =
             "nebis: {idempotent: {scheduler-cron: \"30 15 3 * * ?\", scheduler-interval-millis: 100}}";
         parts.options.use_environment = false;
@@ -64,6 +65,7 @@ protected:
         store_clock_.advance(2h);
         return engine;
     }
+    std::shared_ptr<Store> new_store() const { return memory::store({.clock = store_clock_}); }
     static bool cleaned(const Engine& engine) {
         return Scrape(engine.metrics())["nebis_cleanup_deleted_total{store=\"primary\"}"] == 1;
     }
@@ -94,6 +96,22 @@ TEST_F(ScheduledCleanup, C53_S21_a_time_within_the_first_minute_is_left_out) {
     set_clock(due + 24h);
     engine.tick();
     EXPECT_TRUE(cleaned(engine));
+}
+
+TEST_F(ScheduledCleanup, a_run_that_no_instance_was_up_for_follows_the_next_start) {
+    const auto store = new_store();
+    const auto cleans_after_start = [&](std::chrono::sys_seconds time) {
+        const Engine engine = started_at(time, false, {}, store);
+        engine.tick();
+        EXPECT_FALSE(cleaned(engine));
+        set_clock(time + 2min);
+        engine.tick();
+        return cleaned(engine);
+    };
+    EXPECT_FALSE(cleans_after_start(due + 5h));
+    EXPECT_FALSE(cleans_after_start(due + 10h));
+    EXPECT_TRUE(cleans_after_start(due + 29h));
+    EXPECT_FALSE(cleans_after_start(due + 34h));
 }
 
 TEST_F(ScheduledCleanup, uses_local_time_unless_a_zone_is_set) {

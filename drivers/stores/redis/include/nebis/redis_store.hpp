@@ -25,15 +25,17 @@ struct StoreOptions {
     /// The number of Cluster slots that hold the records, up to 256. A batch runs one script for each slot, so 1 is
     /// fastest. 0 means 256 in a Cluster and 1 otherwise. It cannot be changed for an existing table: `verify` refuses.
     std::size_t buckets = 0;
+    /// Refuse a server without an append-only file. If false, a crash loses records, and their requests can run twice.
+    bool require_durable_commits = true;
 };
 
 /// Returns the store, which connects on first use. In a Cluster each record follows its node's clock, so keep the
 /// clocks synchronised.
 ///
 /// **Errors**: `misconfigured` for invalid options, and from `verify` if Redis may evict keys (maxmemory with a policy
-/// other than noeviction). Sessions return `unavailable` or `overloaded` if nothing was applied, `maybe_applied` for a
-/// lost reply, and `corrupt` for a damaged record. When memory is full, new attempts are refused and running ones can
-/// finish.
+/// other than noeviction) or has no append-only file. Claims fail likewise if recovery finds that later. Sessions
+/// return `unavailable` or `overloaded` if nothing was applied, `maybe_applied` for a lost reply, and `corrupt` for a
+/// damaged record. When memory is full, new attempts are refused and running ones can finish.
 /// **Time**: every call returns by its deadline. **Threads**: safe.
 Result<std::shared_ptr<Store>> store(StoreOptions options = {});
 
