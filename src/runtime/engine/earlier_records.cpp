@@ -231,7 +231,7 @@ void EarlierRecords::apply(OperationState& state, std::vector<std::string>& warn
             if (may_have_adopted_rows(*in_.first_table.admin, name)) state.adopted_names.push_back(std::move(name));
     }
     state.previous_names = std::move(names_);
-    state.arrival = {in_.arrival.served_by, std::move(moves_), {}};
+    state.arrival = {in_.arrival.served_by, std::move(moves_), {}, in_.arrival.is_fallback};
     warnings.insert(warnings.end(), warnings_.begin(), warnings_.end());
     const auto is_newer = [&](const PlaceNote& place) {
         return place.service == here_.service && place.time >= known_->time;
