@@ -8,6 +8,10 @@ import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicReference;
+import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.transaction.annotation.Propagation;
+import org.springframework.transaction.annotation.Transactional;
 
 /** The steps, and a provider that takes no keys, so that each call is a charge. */
 public class Bank {
@@ -16,6 +20,9 @@ public class Bank {
     static final List<String> REFUNDS = new CopyOnWriteArrayList<>();
     /** Runs once, inside the next charge and after its effect. */
     static final AtomicReference<Callable<?>> AFTER_CHARGE = new AtomicReference<>();
+
+    @Autowired
+    private JdbcTemplate jdbc;
 
     /** Spring commits after it, because it is checked. */
     public static class Declined extends Exception {
@@ -42,6 +49,12 @@ public class Bank {
     @IdempotentStep(value = "refund", effects = "external", undoes = "charge")
     public void refund(String order) {
         REFUNDS.add(order);
+    }
+
+    @Transactional(propagation = Propagation.REQUIRES_NEW)
+    @IdempotentStep(value = "fee", effects = "database", stays = true)
+    public void bookFee(String order) {
+        jdbc.update("INSERT INTO step_orders VALUES (?, ?, NULL)", order, "fee-" + order);
     }
 
     @IdempotentStep(value = "number", kind = "lookup")

@@ -310,6 +310,19 @@ abstract class OrderCases extends Fixture {
     }
 
     @Test
+    void aStepWithItsOwnTransactionCommitsOnce() throws Exception {
+        AtomicInteger runs = new AtomicInteger();
+        Orders.body = order -> {
+            bank.bookFee(order);
+            String payment = saveAndPay(order);
+            return runs.incrementAndGet() == 1 ? rollBack(payment) : payment;
+        };
+        assertProblem("unfinished", this::place);
+        assertFinishes(this::place);
+        assertThat(rows("fee-" + key)).isOne();
+    }
+
+    @Test
     void aStepThatWritesStopsItsRequestEvenIfTheMethodGoesOn() {
         Orders.body = order -> {
             Consumer<String> row = save(order);

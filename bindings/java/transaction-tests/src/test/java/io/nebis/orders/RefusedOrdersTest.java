@@ -39,7 +39,7 @@ class RefusedOrdersTest {
         public void withoutEffects(String order) { }
 
         @Transactional
-        @Idempotent(bizType = "joined", effects = "database", keyExpression = "#order", steps = {"own", "reserve"})
+        @Idempotent(bizType = "joined", effects = "database", keyExpression = "#order", steps = {"fee", "reserve"})
         public void withAJoiningStep(String order) { }
     }
 
@@ -47,10 +47,6 @@ class RefusedOrdersTest {
         @Transactional
         @IdempotentStep(value = "reserve", effects = "database")
         public void reserve(String order) { }
-
-        @Transactional(propagation = Propagation.REQUIRES_NEW)
-        @IdempotentStep(value = "own", effects = "database")
-        public void reserveOnItsOwn(String order) { }
     }
 
     private static void assertRefusals(String url) {
@@ -60,7 +56,7 @@ class RefusedOrdersTest {
                         "remove claim: inside", "its rows must commit with its record",
                         "no @Transactional that writes", "it has steps and a transaction",
                         "would join its request's transaction")
-                .hasMessageNotContaining("reserveOnItsOwn");
+                .hasMessageNotContaining("bookFee");
     }
 
     @Test
