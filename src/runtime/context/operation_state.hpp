@@ -78,8 +78,8 @@ public:
     DeclaredValues values;
     std::atomic<bool> has_own_rows{false};  ///< see own_rows.hpp
     std::atomic<bool> has_window{false};    ///< declared by the program: after the retention, a key is a new request
-    std::atomic<bool> note_is_outdated{false};  ///< something was added after the operation was announced
-    std::atomic<bool> warned_of_arguments{false}, warned_of_failure_type{false};  ///< for a step
+    std::atomic<bool> note_is_outdated{false};        ///< something was added after the operation was announced
+    std::atomic<bool> warned_of_failure_type{false};  ///< for a step
     std::atomic<fakes::StepFault> next_fault{};
     std::atomic<bool> has_partial_undo{false}, has_run_steps{false};  ///< for a request with steps
     std::atomic<bool> is_bound{false};  ///< it was registered with a handler that is bound to a database
