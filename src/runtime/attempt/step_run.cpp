@@ -68,7 +68,9 @@ std::optional<Error> StepRun::check_repeat(std::size_t index, const std::string&
     const bool has_failed = seen == Seen::failure || seen == Seen::unknown || seen == Seen::not_started;
     const bool replays_refusal = seen == Seen::refusal && has_record();
     if ((has_failed || replays_refusal) && arguments == called_[index].arguments) return std::nullopt;
-    return misuse(entry.name, entry.item.empty() ? "was called twice in one request" : "was called twice for one item",
+    return misuse(entry.name,
+                  entry.item.empty() ? "was called twice in one request, without an item that tells the calls apart"
+                                     : "was called twice for one item",
                   "give each call of a loop its own item, and the tries of one call the same item and arguments",
                   "step-repeated");
 }

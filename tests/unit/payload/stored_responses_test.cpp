@@ -96,7 +96,9 @@ TEST_F(StoredResponses, a_finished_record_without_a_response_is_done_but_not_sto
     duplicate(engine, throwing(Rejected("no")));
     test::Sql(path()).run("UPDATE idempotent_record SET response_body = NULL");
     for (const char* key : {"key-1", "key-2"}) {
-        const Answer answer = engine.run(engine.operation(policy_of("pay")).value(), request_with(key), empty);
+        Request request = request_with(key);
+        request.principal = "ann";
+        const Answer answer = engine.run(engine.operation(policy_of("pay")).value(), request, empty);
         EXPECT_EQ(answer.outcome, Outcome::replayed);
         EXPECT_TRUE(answer.response.tombstone);
     }

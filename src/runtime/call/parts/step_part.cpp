@@ -93,6 +93,15 @@ void log_late_step(const EngineContext& engine, OperationState& step) {
     if (step.exception_lines.admit(event)) engine.telemetry->log->write(event);
 }
 
+/// A handler may catch the error, and go on without the step.
+void log_repeated_step(const EngineContext& engine, OperationState& step, const Error& error) {
+    telemetry::Event event{.level = telemetry::Level::error,
+                           .message = "a step did not run, because its request has called it before",
+                           .operation = *step.name,
+                           .hint = error.hint()};
+    if (step.exception_lines.admit(event)) engine.telemetry->log->write(event);
+}
+
 void interrupt_unless_optional(const OperationState& step, StepRun& run) {
     if (step.settings.step_kind != StepKind::optional) run.interrupt();
 }
@@ -128,6 +137,7 @@ std::optional<Error> admit_step(const EngineContext& engine, OperationState& ope
     auto entered = run.enter(operation.settings, item, argument_digest(run, request));
     if (!entered) {
         if (entered.error().code() == "step-outside") log_late_step(engine, operation);
+        if (entered.error().code() == "step-repeated") log_repeated_step(engine, operation, entered.error());
         return std::move(entered).error();
     }
     admission.step_id = *entered;

@@ -315,6 +315,7 @@ TEST_F(Steps, misuse_is_an_error_before_any_effect) {
         return service.call("charge", parent) + service.call("charge", parent);
     });
     EXPECT_THAT(failure_of(twice), HasSubstr("the step 'checkout.charge' was called twice in one request"));
+    EXPECT_THAT(failure_of(twice), HasSubstr("without an item"));
     EXPECT_THAT(error_of([&] { service.call("charge", *ended, "late"); }), HasSubstr("after its request had ended"));
     const Operation charge = service.steps.at("charge").operation();
     EXPECT_THAT(failure_of(service.engine.run(charge, request_with("k"), Counting().handler())),

@@ -260,7 +260,9 @@ protected:
 };
 
 TEST_F(UnboundResponse, is_given_to_nobody_and_does_not_run_again) {
-    run_earlier_release({of_user("first", false)});
+    Request unbound = of_user("first", false);
+    unbound.headers.pop_back();  // today's engine would bind the response to its credential
+    run_earlier_release({unbound});
     const Instance instance = start();
     for (const char* token : {"other", "first"}) {
         const Answer answer = run(instance, of_user(token));
