@@ -23,6 +23,12 @@ class RemoteCalls(sender_cases.Senders):
         for name in ("X-Token", "satoken", "Blade-Auth", "X-Session-Id"):
             self.assert_apart("/order", {name: "ann"}, {name: "bob"})
 
+    def test_a_short_key_proves_nothing_about_its_sender(self):
+        scene = sender_cases.Scene("/keyed", key_length=15)
+        first = self.assert_fresh(scene.send({"Authorization": "Bearer ann"}))
+        self.assert_refused(scene.send({"Authorization": "Bearer bob"}))
+        self.assert_replay(scene.send({"Authorization": "Bearer ann", "address": "127.0.0.2"}), first)
+
     def test_the_id_of_a_transaction_may_differ(self):
         for credential in ({}, {"X-Token": "ann"}, {"Cookie": "v=1"}):
             self.assert_same("/order", credential | {"TX_XID": "1"}, credential | {"TX_XID": "2"})

@@ -25,7 +25,7 @@ public final class GrpcStatuses {
     private static final String CODE = "grpc-status";
     private static final String TRAILER = "trailer-";
     private static final Pattern READABLE_NAME = Pattern.compile("(?!-bin$)[a-z0-9_.-]+");
-    private static final int MAX_MESSAGE_LENGTH = 300;
+    private static final int MAX_MESSAGE_LENGTH = 400;
     private static final int MAX_STORED_TRAILER_BYTES = 8192;
     /** The HTTP status of each gRPC code, which the record shows to operators. */
     private static final int[] HTTP_STATUSES =
