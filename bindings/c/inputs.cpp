@@ -2,6 +2,7 @@
 #include "inputs.hpp"
 
 #include "base/credential_headers.hpp"
+#include "base/exception_info.hpp"
 #include "call_handle.hpp"
 #include "config/foreign_exceptions.hpp"
 #include "consumers/messages.hpp"
@@ -158,8 +159,13 @@ std::shared_ptr<const identify::RequestForms> forms_of(const nebis_request& from
 }
 
 template <class Base>
-struct Foreign final : Base, runtime::ForeignException {
+struct Foreign : Base, runtime::ForeignException {
     Foreign(const Base& base, const runtime::ForeignException& facts) : Base(base), runtime::ForeignException(facts) {}
+};
+
+struct UnknownWithSafeText final : Foreign<OutcomeUnknown>, base::OwnText {
+    UnknownWithSafeText(const std::string& text, const runtime::ForeignException& facts)
+        : Foreign(OutcomeUnknown(text), facts), base::OwnText{&typeid(OutcomeUnknown)} {}
 };
 
 }  // namespace
@@ -300,8 +306,10 @@ std::exception_ptr failure_of(const nebis_result& result, const http::Presentati
         case NEBIS_NOT_EXECUTED: return as(NotExecuted(message));
         case NEBIS_REJECTED: return as(Rejected(message, facts.refusal_status));
         case NEBIS_UNLISTED: return as(std::runtime_error(message));
-        default: return as(OutcomeUnknown(message));
+        default: break;
     }
+    if ((result.flags & NEBIS_SAFE_TEXT) != 0) return std::make_exception_ptr(UnknownWithSafeText(message, facts));
+    return as(OutcomeUnknown(message));
 }
 
 HandlerResult result_of(const nebis_result& result, const std::shared_ptr<const http::Presentation>& presentation,

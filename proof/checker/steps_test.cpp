@@ -67,12 +67,14 @@ TEST(CheckerOfSteps, a_success_may_stand_for_a_later_attempt_only_if_a_failover_
     EXPECT_TRUE(check(history, {}).empty());
 }
 
-TEST(CheckerOfSteps, only_the_repeat_of_an_unknown_step_stays_unknown_without_a_fault) {
+TEST(CheckerOfSteps, only_the_repeat_of_an_unknown_attempt_stays_unknown_without_a_fault) {
     for (const RecordStatus first_end : {RecordStatus::unknown, RecordStatus::fail}) {
         KeyHistory history = two_attempts(first_end, false);
         history.at_least_once = true;
         EXPECT_EQ(check(history, {}).empty(), first_end == RecordStatus::unknown);
         history.is_step = false;
+        EXPECT_EQ(check(history, {}).empty(), first_end == RecordStatus::unknown);
+        history.at_least_once = false;
         EXPECT_FALSE(check(history, {}).empty());
     }
 }

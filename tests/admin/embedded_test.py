@@ -27,6 +27,7 @@ PORTABLE = "jni" not in LIBRARY.name
 POSTGRES = "NEBIS_TEST_POSTGRES" in os.environ
 ADDRESS = os.environ["NEBIS_TEST_POSTGRES" if POSTGRES else "NEBIS_TEST_MYSQL"]
 TARGET = ROOT / "examples/spring/operator/target"
+START_SECONDS = 180  # the first start loads all classes, and has a minute for its store
 
 
 def create_database():
@@ -64,7 +65,7 @@ class Host:
         def answer():
             assert self.process.poll() is None, self.log()
             return re.search("host: (started|stopped)", self.log())
-        return eventually(answer, "the application")[1] == "started"
+        return eventually(answer, "the application", START_SECONDS)[1] == "started"
 
 
 HOST = Host()

@@ -47,8 +47,8 @@ def main():
     unittest.main(argv=[sys.argv[0], *sys.argv[2:]], testLoader=loader)
 
 
-def eventually(condition, what):
-    deadline = time.monotonic() + PATIENCE
+def eventually(condition, what, seconds=PATIENCE):
+    deadline = time.monotonic() + seconds
     while not (result := condition()):
         if time.monotonic() > deadline:
             raise AssertionError(f"timed out waiting for {what}")

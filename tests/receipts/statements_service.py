@@ -45,7 +45,8 @@ def writes_on_server(case):
 
 
 def writes_by_text(case):
-    return not WRITING.isdisjoint(catalog_of(connection).kinds_of(case["sql"], connection.vendor))
+    catalog = catalog_of(connection, "0-no table-0")
+    return not WRITING.isdisjoint(catalog.kinds_of(case["sql"], connection.vendor))
 
 
 if connection.vendor == "mysql":

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/exception_info.hpp"
 #include "client/errors.hpp"
 #include "client/pool.hpp"
 #include "commit_locks.hpp"
@@ -258,7 +259,7 @@ private:
         if (!claimed) transaction_->abandon(bounded());
         if (find_remains()) {
             report = ended(Kind::rolled_back, remains_);
-            report.failure = std::make_exception_ptr(OutcomeUnknown(remains_->text()));
+            report.failure = std::make_exception_ptr(base::Own<OutcomeUnknown>(remains_->text()));
             report.left_writes = true;
         } else if (!driver::must_hold_key(claim_, report)) {
             return report;

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/exception_info.hpp"
 #include "client/errors.hpp"
 #include "client/pool.hpp"
 #include "payload/response_format.hpp"
@@ -269,7 +270,7 @@ private:
             report.held = claimed && commit(Sql::release_body, finished_row(RecordStatus::unknown, {})).has_value();
             if (!report.held) roll_back();
         }
-        report.failure = std::make_exception_ptr(OutcomeUnknown(
+        report.failure = std::make_exception_ptr(base::Own<OutcomeUnknown>(
             "the `atomic` body ended its transaction behind a connection pooler, so its later writes may "
             "be committed; leave BEGIN, COMMIT and ROLLBACK to the library"));
         return report;

@@ -51,7 +51,7 @@ protected:
             .value_or(test::HttpReply{});
     }
     test::HttpReply order_from(const std::string& origin, const std::string& body = "tea") {
-        return send("POST", "/orders", {{"X-Key", "k"}, {"Origin", origin}}, body);
+        return send("POST", "/orders", {{"X-Key", "key-0123456789abcdef"}, {"Origin", origin}}, body);
     }
     test::HttpReply preflight_from(const std::string& origin) {
         return send("OPTIONS", "/orders",

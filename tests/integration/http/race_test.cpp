@@ -36,9 +36,10 @@ TEST_F(HttpRace, sixty_four_clients_with_mixed_keys) {
             auto one = client();
             for (int r = 0; r < requests; ++r) {
                 const int which = static_cast<int>(chance() % 3);
-                const auto key = which == 0   ? "hot"
-                                 : which == 1 ? "warm-" + std::to_string(chance() % 20)
-                                              : "cold-" + std::to_string(c) + '-' + std::to_string(r);
+                const auto name = which == 0   ? "hot"
+                                  : which == 1 ? "warm-" + std::to_string(chance() % 20)
+                                               : "cold-" + std::to_string(c) + '-' + std::to_string(r);
+                const std::string key = "0123456789abcdef-" + name;  // a short key would compare all headers
                 if (chance() % 16 == 0) {
                     one.send("POST /orders HTTP/1.1\r\nHost: a\r\nIdempotency-Key: " + key +
                              "\r\nContent-Length: " + std::to_string(key.size()) + "\r\n\r\n" + key);

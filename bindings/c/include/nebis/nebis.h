@@ -273,7 +273,9 @@ enum {
     /// `exception-classifier` does not free the key of this failure.
     NEBIS_IGNORE_CLASSIFIER_RETRY = 4,
     /// For a resolver or an operator, with NEBIS_DONE: the rows of an operation with NEBIS_OWN_ROWS show the effect.
-    NEBIS_ROWS_REPAIRED = 8
+    NEBIS_ROWS_REPAIRED = 8,
+    /// With an unknown outcome: its text has none of the application's data, so logs and notes may show it.
+    NEBIS_SAFE_TEXT = 16
 };
 
 /// How your handler ended.

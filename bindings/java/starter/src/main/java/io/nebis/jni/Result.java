@@ -20,6 +20,8 @@ public record Result(Certainty certainty, Response response, boolean notStored, 
     public static final int IGNORE_CLASSIFIER_RETRY = 4;
     /** The rows of the method's own transaction show the effect that a resolver or an operator has found. */
     public static final int ROWS_REPAIRED = 8;
+    /** Nebis has written the text of this unknown outcome, so logs and notes may show it. */
+    public static final int SAFE_TEXT = 16;
     /** Marks the value of a step, or of its request, that reports a failure in other ways than by its status. */
     public static final Header RETURNED_FAILURE = new Header("Nebis-Returned-Failure", "true");
     /** With 0, the engine would take an exception with the type and text of a step's for that one. */

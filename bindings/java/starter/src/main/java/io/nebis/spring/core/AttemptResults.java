@@ -376,7 +376,8 @@ final class AttemptResults {
     /** The text becomes the cause of the hold. A step's result also carries what its request has received. */
     private Result naming(String effect, Result held) {
         return stepCall != null ? held
-                : failed(held.certainty(), "a retry would repeat " + effect, held.exceptionTypes());
+                : failed(held.certainty(), "a retry would repeat " + effect, held.exceptionTypes())
+                        .withFlag(Result.SAFE_TEXT);
     }
 
     private AttemptEnd end(Exit exit, Choice choice, Result encoded) {
