@@ -228,7 +228,7 @@ nebis_status read_input(const char* function, const nebis_claim_result* given, n
 nebis_status read_input(const char* function, const nebis_result* given, nebis_result& known) {
     if (const nebis_status status = copy_sized(function, "result", given, known)) return status;
     if ((known.flags & ~std::uint64_t{NEBIS_HTTP_RULES | NEBIS_IGNORE_RETRYABLE_LIST | NEBIS_IGNORE_CLASSIFIER_RETRY |
-                                      NEBIS_ROWS_REPAIRED}) != 0)
+                                      NEBIS_ROWS_REPAIRED | NEBIS_SAFE_TEXT}) != 0)
         return misuse(std::string(function) + ": result.flags has an unknown flag; zero the struct first");
     if (has_http_rules(known) && (known.response.status < 200 || known.response.status > 599))
         return misuse(std::string(function) + ": with NEBIS_HTTP_RULES, result.response.status must be 200 to 599");
