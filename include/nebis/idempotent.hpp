@@ -315,9 +315,19 @@ private:
 };
 
 namespace detail {
+
 template <class Signature>
 using Function = Idempotent<Signature>;
+
+/// Returns `Made<R(A...)>`, which is an `Idempotent` or a `Step`.
+template <template <class> class Made, class Fn, class... A>
+auto wrap(const Engine& engine, Operation operation, std::vector<std::string> names, Fn fn, Pack<A...>) {
+    using R = typename Wrapped<Fn>::Value;
+    auto body = std::make_shared<BodyOf<Fn, R, A...>>(std::move(names), std::move(fn), operation.mode());
+    return Made<R(A...)>(engine, std::move(operation), std::move(body));
 }
+
+}  // namespace detail
 
 /// If `fn` is bound to a database, as by `nebis::sqlite::atomic(db, body)`, the mode is `atomic`.
 /// **Errors**: throws `IdempotentException` if the policy is contradictory or does not fit the callable, the names do

@@ -53,7 +53,7 @@ TEST(CSizes, a_later_struct_is_accepted_unless_it_sets_an_unknown_member) {
     later.added = 0;
     const Call call = begin(program.add(), later.request);
     nebis_result paid = result("paid");
-    paid.flags = 16;
+    paid.flags = 1U << 30U;
     EXPECT_THAT(error_of([&] { finish(call, paid); }), testing::HasSubstr("result.flags"));
     finish(call, result("paid"));
 }

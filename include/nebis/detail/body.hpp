@@ -3,7 +3,8 @@
 
 #include "nebis/detail/outputs.hpp"
 #include "nebis/detail/wrapped.hpp"
-#include "nebis/engine.hpp"
+#include "nebis/handler.hpp"
+#include "nebis/policy.hpp"
 
 #include <array>
 #include <memory>
@@ -181,13 +182,5 @@ private:
     Fn fn_;
     bool rolls_back_;
 };
-
-/// Returns `Made<R(A...)>`, which is an `Idempotent` or a `Step`.
-template <template <class> class Made, class Fn, class... A>
-auto wrap(const Engine& engine, Operation operation, std::vector<std::string> names, Fn fn, Pack<A...>) {
-    using R = typename Wrapped<Fn>::Value;
-    auto body = std::make_shared<BodyOf<Fn, R, A...>>(std::move(names), std::move(fn), operation.mode());
-    return Made<R(A...)>(engine, std::move(operation), std::move(body));
-}
 
 }  // namespace nebis::detail
