@@ -24,7 +24,7 @@ import org.springframework.jdbc.datasource.DataSourceUtils;
 record WatchedClient(TransactionManager seata) implements TransactionManager, GlobalWrites.Client {
     private static final String PROXIES = ConnectionProxy.class.getPackageName() + ".";
     private static final int MAX_FAILED_ROLLBACKS = 1024;
-    /** Seata may report such a failure only once, to whoever asks first. */
+    /** Seata may report such a failure only once, to the first caller. */
     private static final Set<String> FAILED_ROLLBACKS = Collections.synchronizedSet(new LinkedHashSet<>());
 
     static synchronized void install() {
