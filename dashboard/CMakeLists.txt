@@ -6,15 +6,9 @@ if(NEBIS_BUILD_DASHBOARD)
     set(embedded "${out}/assets.cpp")
     set(manifests package.json package-lock.json .npmrc)
     list(TRANSFORM manifests PREPEND "${CMAKE_CURRENT_SOURCE_DIR}/")
-    if(NEBIS_NPM)
-        set(install "${NEBIS_NPM}" ci --omit=dev --prefer-offline --loglevel=error)
-    else()
-        set(install "${CMAKE_COMMAND}" -E env "NODE_PATH=${NEBIS_NODE_MODULES}"
-                    "${NEBIS_NODE}" "${CMAKE_CURRENT_SOURCE_DIR}/download.mjs")
-    endif()
     add_custom_command(OUTPUT "${out}/packages.stamp"
                        COMMAND "${CMAKE_COMMAND}" -E copy ${manifests} "${out}"
-                       COMMAND ${install}
+                       COMMAND "${NEBIS_NPM}" ci --omit=dev --prefer-offline --loglevel=error
                        COMMAND "${CMAKE_COMMAND}" -E touch "${out}/packages.stamp"
                        DEPENDS ${manifests} WORKING_DIRECTORY "${out}" VERBATIM
                        COMMENT "Installing the dashboard's npm packages (-DNEBIS_BUILD_DASHBOARD=OFF builds without them)")

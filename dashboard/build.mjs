@@ -3,11 +3,10 @@
 import { Buffer } from "node:buffer";
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
-import { basename, dirname, extname, join, resolve } from "node:path";
+import { basename, extname, join, resolve } from "node:path";
 import process from "node:process";
-import { fileURLToPath } from "node:url";
 
-const source = dirname(fileURLToPath(import.meta.url));
+const source = import.meta.dirname;
 const folder = resolve(process.argv[2]);
 const esbuild = createRequire(join(folder, "package.json"))("esbuild");
 

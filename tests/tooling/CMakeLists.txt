@@ -6,7 +6,6 @@ set_tests_properties(tooling.quiet_machine PROPERTIES FIXTURES_SETUP quiet RUN_S
 nebis_script_test(tooling.deps COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/deps_test.py" LABELS integration TIMEOUT 400)
 nebis_script_test(tooling.configure COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/configure_test.py" LABELS integration TIMEOUT 600)
 nebis_script_test(tooling.ci COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/ci_test.py" LABELS integration)
-nebis_script_test(tooling.download COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/download_test.py" LABELS integration TIMEOUT 180)
 nebis_script_test(tooling.precompiled COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/precompiled_test.py" LABELS integration TIMEOUT 300)
 nebis_script_test(tooling.lint COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/lint_test.py" LABELS integration TIMEOUT 180)
 nebis_script_test(tooling.version COMMAND "${Nebis_SOURCE_DIR}/tools/set-version" LABELS integration)

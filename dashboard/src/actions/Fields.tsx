@@ -67,15 +67,12 @@ export function ResponseFields({ value, refusal, template, step, onChange }: Res
     spellcheck: false,
     onInput: (event: { currentTarget: { value: string } }) => onChange({ ...value, [name]: event.currentTarget.value }),
   });
+  const status = { ...bind("status"), placeholder: refusal ? "422" : "200" };
   return (
     <div class="response-fields">
       <label class="field">
         <span>{t.actions.status}</span>
-        <input
-          {...bind("status")}
-          {...(!template && { type: "number", min: 200, max: 599, autofocus: true })}
-          placeholder={refusal ? "422" : "200"}
-        />
+        {template ? <input {...status} /> : <input {...status} type="number" min={200} max={599} autofocus />}
       </label>
       {refusal && step && (
         <label class="field">

@@ -100,7 +100,7 @@ function plotOptions(element: HTMLElement, props: { readonly current: ChartProps
 
 export function Chart(props: ChartProps) {
   const element = useRef<HTMLDivElement>(null);
-  const plot = useRef<uPlot>();
+  const plot = useRef<uPlot>(null);
   const latest = useRef(props);
   latest.current = props;
 

@@ -1,4 +1,4 @@
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { asApiError } from "../api/client";
 import { t } from "../i18n";
 import { useShell } from "../lib/context";
@@ -20,7 +20,7 @@ export function ExportButton<Page extends { next: string | null }, Row>(props: E
   const [progress, setProgress] = useState<number>();
   // A rare match can make an export read the whole table. Leaving the page ends it.
   const left = useRef(false);
-  useEffect(() => () => void (left.current = true), []);
+  useLayoutEffect(() => () => void (left.current = true), []);
 
   async function run() {
     const rows: Row[] = [];
