@@ -34,6 +34,13 @@ def need(program, package):
     return path
 
 
+def need_go():
+    path = shutil.which("go")
+    if path is None:
+        raise Failure("go is missing: install Go 1.27, and put it on the PATH", 3)
+    return path
+
+
 def free_port():
     return ports.free_port(with_companion=True)
 

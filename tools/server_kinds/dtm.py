@@ -9,14 +9,14 @@ import shutil
 import subprocess
 import tempfile
 
-from .base import HOST, Failure, Server, need
+from .base import HOST, Failure, Server, need_go
 
 MODULE = pathlib.Path(__file__).resolve().parent / "dtm_launcher"
 ANY_ADDRESS = 'fmt.Sprintf(":%d"'
 
 
 def go(work: pathlib.Path, *arguments: str) -> None:
-    result = subprocess.run([need("go", "golang-go"), *arguments], cwd=work, stdin=subprocess.DEVNULL, text=True,
+    result = subprocess.run([need_go(), *arguments], cwd=work, stdin=subprocess.DEVNULL, text=True,
                             env={**os.environ, "CGO_ENABLED": "0", "GOWORK": "off"}, capture_output=True, check=False)
     if result.returncode != 0:
         raise Failure(f"Go could not build dtm; check GOPROXY:\n{result.stderr[-1500:]}", 3)

@@ -10,7 +10,7 @@ import subprocess
 import sys
 import tempfile
 
-from .base import HOST, Failure, Server, need
+from .base import HOST, Failure, Server, need_go
 from .mariadb import Mariadb
 
 REVISION = "20241125141335-ec8b81b98edc"
@@ -19,10 +19,10 @@ PARSER = (f"github.com/pingcap/tidb/pkg/parser@v0.0.0-{REVISION}", "h1:e8lVSaBQx
 
 
 def go(work: pathlib.Path, *arguments: str) -> str:
-    result = subprocess.run([need("go", "golang-go"), *arguments], cwd=work, stdin=subprocess.DEVNULL, text=True,
+    result = subprocess.run([need_go(), *arguments], cwd=work, stdin=subprocess.DEVNULL, text=True,
                             env={**os.environ, "CGO_ENABLED": "0", "GOWORK": "off"}, capture_output=True, check=False)
     if result.returncode != 0:
-        raise Failure(f"Go could not build TiDB, which needs Go 1.23; check GOPROXY:\n{result.stderr[-1500:]}", 3)
+        raise Failure(f"Go could not build TiDB; check GOPROXY:\n{result.stderr[-1500:]}", 3)
     return result.stdout
 
 

@@ -11,6 +11,7 @@ import (
 	"encoding/json"
 	"errors"
 	"log"
+	"maps"
 	"net/http"
 	"net/url"
 	"regexp"
@@ -126,7 +127,7 @@ func (m *middleware) run(w http.ResponseWriter, r *http.Request, id attemptID, p
 	defer tx.Rollback()
 
 	held := &heldResponse{out: w, tx: tx, id: id, header: http.Header{}, omitted: map[string]bool{}}
-	for _, name := range strings.Split(r.Header.Get(omitHeader), ",") {
+	for name := range strings.SplitSeq(r.Header.Get(omitHeader), ",") {
 		held.omitted[strings.ToLower(strings.TrimSpace(name))] = true
 	}
 	held.secrets = strings.Split(strings.ReplaceAll(r.Header.Get(secretsHeader), " ", ""), ",")
@@ -223,9 +224,7 @@ func (h *heldResponse) release(complete bool) {
 		fail(h.out, http.StatusInternalServerError, h.err)
 		return
 	}
-	for name, values := range h.final {
-		h.out.Header()[name] = values
-	}
+	maps.Copy(h.out.Header(), h.final)
 	h.out.Header().Set(ackHeader, ack)
 	h.out.WriteHeader(h.status)
 	_, h.err = h.out.Write(h.body)

@@ -1,6 +1,6 @@
 module nebis/dtm_launcher
 
-go 1.25
+go 1.27
 
 require github.com/dtm-labs/dtm v1.19.0
 
