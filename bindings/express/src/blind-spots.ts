@@ -9,6 +9,7 @@ export type MarkFinder = () => Mark | undefined;
 
 type Method = (this: unknown, ...args: unknown[]) => unknown;
 interface Bluebird {
+  new (...args: unknown[]): unknown;
   prototype: { _fireEvent?: Method };
   _getContext?: () => { async?: unknown } | null;
 }

@@ -26,7 +26,7 @@ export const requestsWithReceipts = new WeakSet<IncomingMessage>();
 const forms = new WeakMap<Application, string>();
 
 export function isApplication(app: unknown): boolean {
-  return "handle" in Object(app) && "listen" in Object(app);
+  return "handle" in (Object(app) as object) && "listen" in (Object(app) as object);
 }
 
 async function serve(form: Form, message: Message, req: IncomingMessage, res: ServerResponse, handle: () => void) {

@@ -30,7 +30,7 @@ export interface Receipts {
 
 /** Makes the outermost application write receipts. It comes before all middleware, wherever it is called. */
 export function receipts(app: Application, pool: Pool, options: Options = {}): Receipts {
-  if (!(isApplication(app) && "totalCount" in Object(pool))) {
+  if (!(isApplication(app) && "totalCount" in (Object(pool) as object))) {
     throw new ReceiptError("Call receipts(app, pool) with the Express application and its pg.Pool.");
   }
   const settings = readOptions(options);
