@@ -35,7 +35,7 @@ class Place:
 
 @dataclass(frozen=True)
 class Contestant:
-    command: Callable[["Contestant", Setup, Place], list[str]]
+    command: Callable[[Contestant, Setup, Place], list[str]]
     protected: bool = False
     replay: bool = False
     tls: bool = False

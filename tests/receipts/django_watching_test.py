@@ -3,7 +3,7 @@ import django_test
 import support
 from support import installation, stage
 
-OLDEST_DJANGO = ("Django==4.2.30", "djangorestframework==3.16.1")
+OLDEST_DJANGO = ("Django==5.2.20", "djangorestframework==3.18.4")
 
 
 def django(engine, name, server="wsgi", atomic=False, owner=None, **settings):

@@ -24,12 +24,12 @@ WRONG_PLACE = ("42501", "25006")  # no privilege, or a read-only transaction
 POSTGRES_IDLE = 0
 MAX_STORE_WAIT_SECONDS = 1
 
-current: ContextVar["Attempt | None"] = ContextVar("nebis_attempt", default=None)
+current: ContextVar[Attempt | None] = ContextVar("nebis_attempt", default=None)
 # Tasks that a view has started keep this after the view has failed.
 is_in_view: ContextVar[bool] = ContextVar("nebis_is_in_view", default=False)
 # It stays set inside unwatched(). A request without a receipt has the value False.
-of_request: ContextVar["Attempt | Literal[False] | None"] = ContextVar("nebis_of_request", default=None)
-before_effect: set["Attempt"] = set()  # the attempts that will call begin_effect(), and have not responded
+of_request: ContextVar[Attempt | Literal[False] | None] = ContextVar("nebis_of_request", default=None)
+before_effect: set[Attempt] = set()  # the attempts that will call begin_effect(), and have not responded
 
 
 @contextlib.contextmanager

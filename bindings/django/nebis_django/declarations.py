@@ -4,9 +4,9 @@ import contextlib
 import functools
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
+from inspect import iscoroutinefunction
 from typing import Any, Literal, TypeVar, cast
 
-from asgiref.sync import iscoroutinefunction
 from django.http import HttpRequest
 
 from .attempt import Attempt, before_effect, current, is_in_view

@@ -4,9 +4,9 @@ import contextlib
 import functools
 import re
 from collections.abc import Callable, Iterator
-from typing import Any, TypeVar, cast
+from inspect import iscoroutinefunction
+from typing import Any, cast
 
-from asgiref.sync import iscoroutinefunction
 from django.db import OperationalError, connections, transaction
 
 from .catalog import Catalog
@@ -15,14 +15,12 @@ from .options import Options, database_alias
 from .statements import ENDING, WRITING, Kind, readings_of, text_of
 from .table import MYSQL_DEADLOCK
 
-View = TypeVar("View", bound=Callable[..., Any])
-
 WRITES = re.compile(r"(^|[;()])\s*(insert|update|delete|replace|merge|truncate|call|create|alter|drop)\b(?!\()")
 RELEASE = re.compile(r'RELEASE SAVEPOINT "(\w+)"')
 POSTGRES_IN_ERROR = 3
 
 
-def one_transaction(view: View) -> View:
+def one_transaction[View: Callable[..., Any]](view: View) -> View:
     """Runs one view as ATOMIC_REQUESTS would, with or without the gateway, and so allows receipts for it."""
     if iscoroutinefunction(view) or isinstance(view, type):
         raise TypeError("one_transaction needs a synchronous function. For a class, apply it to as_view().")

@@ -27,7 +27,7 @@ class Message:
     omissions: Omissions
 
     @staticmethod
-    def take_from(request: HttpRequest) -> "Message":
+    def take_from(request: HttpRequest) -> Message:
         """Removes the protocol's headers, so that no error report shows them."""
         attempt, path, signature, *lists = (request.META.pop(f"HTTP_NEBIS_RECEIPT_{name}", "")
                                             for name in ("ID", "PATH", "SIGNATURE", "OMIT", "SECRETS"))

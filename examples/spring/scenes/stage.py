@@ -10,7 +10,6 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from typing import TypeVar
 
 ROOT = Path(__file__).resolve().parents[3]
 HOST = "127.0.0.1"
@@ -18,9 +17,8 @@ PATIENCE_SECONDS = 180
 PR_SET_PDEATHSIG = 1
 LIBC = ctypes.CDLL(None)
 # These flags halve the start-up time, which matters more here than peak speed.
-JAVA = ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xshare:auto", "-Xmx384m"]
-
-T = TypeVar("T")
+JAVA = ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xshare:auto", "-Xmx384m",
+        "--enable-native-access=ALL-UNNAMED"]
 
 
 class SceneError(Exception):
@@ -44,7 +42,7 @@ def expect(condition: bool, failure: str) -> None:
         raise SceneError(failure)
 
 
-def wait_for(what: str, probe: Callable[[], T | None]) -> T:
+def wait_for[T](what: str, probe: Callable[[], T | None]) -> T:
     """Returns the first true value of `probe`."""
     deadline = time.monotonic() + PATIENCE_SECONDS
     while not (value := probe()):
@@ -65,7 +63,7 @@ class Servers:
             name, address, *_ = line.split()
             self.addresses[name] = address
 
-    def __enter__(self) -> "Servers":
+    def __enter__(self) -> Servers:
         return self
 
     def __exit__(self, *_: object) -> None:
@@ -138,7 +136,7 @@ class Instance:
         self.log.write_bytes(b"")
         self.start()
 
-    def __enter__(self) -> "Instance":
+    def __enter__(self) -> Instance:
         return self
 
     def __exit__(self, *_: object) -> None:

@@ -30,7 +30,7 @@ class Customers:
         self.lock = threading.Lock()
         self.threads = [threading.Thread(target=self.run, daemon=True) for _ in range(threads)]
 
-    def __enter__(self) -> "Customers":
+    def __enter__(self) -> Customers:
         for thread in self.threads:
             thread.start()
         return self
@@ -90,13 +90,13 @@ class Audit:
     lost: int = 0  # confirmed effects that are not in the database
 
     @staticmethod
-    def of(confirmed: Iterable[tuple[str, str]], stored: Iterable[tuple[str, str]]) -> "Audit":
+    def of(confirmed: Iterable[tuple[str, str]], stored: Iterable[tuple[str, str]]) -> Audit:
         """Compares what customers were told with the database. Each item is (request, id of its effect)."""
         rows = list(stored)
         effects = Counter(request for request, _ in rows)
         return Audit(sum(count - 1 for count in effects.values()), len(set(confirmed) - set(rows)))
 
-    def __add__(self, other: "Audit") -> "Audit":
+    def __add__(self, other: Audit) -> Audit:
         return Audit(self.doubled + other.doubled, self.lost + other.lost)
 
     def report(self, counts: str, unknown: str) -> None:

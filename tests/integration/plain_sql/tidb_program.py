@@ -67,13 +67,13 @@ def gateway(shop: int) -> Iterator[int]:
             process.terminate()
 
 
-def control(servers: "subprocess.Popen[str]", verb: str) -> None:
+def control(servers: subprocess.Popen[str], verb: str) -> None:
     assert servers.stdout
     print(verb, "tidb", file=servers.stdin, flush=True)
     assert servers.stdout.readline().startswith("ok")
 
 
-def check_gateways(servers: "subprocess.Popen[str]") -> None:
+def check_gateways(servers: subprocess.Popen[str]) -> None:
     shop = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Shop)
     threading.Thread(target=shop.serve_forever, daemon=True).start()
     orders = [f"tea{number}" for number in range(10)]
