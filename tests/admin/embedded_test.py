@@ -50,7 +50,8 @@ class Host:
         classes = f"{TARGET}/test-classes:{(TARGET / 'classpath.txt').read_text()}"
         with self.file.open("wb") as log:
             self.process = unittest.enterModuleContext(subprocess.Popen(
-                ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx384m", f"-Dnebis.library.path={LIBRARY}",
+                ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx384m",
+                 "--enable-native-access=ALL-UNNAMED", f"-Dnebis.library.path={LIBRARY}",
                  "-cp", classes, "io.nebis.example.operator.DashboardHost"],
                 cwd=folder, env=ENVIRONMENT, stdin=subprocess.PIPE, stdout=log, stderr=log, text=True))
 

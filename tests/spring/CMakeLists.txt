@@ -74,17 +74,11 @@ nebis_script_test(spring.variants
     LABELS long TIMEOUT 1200)
 set_tests_properties(spring.variants PROPERTIES FIXTURES_REQUIRED java)
 
-function(nebis_virtual_threads_test name jdk tier)
-    nebis_script_test(spring.${name}
-        COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run --strict postgres --
-                "${CMAKE_CURRENT_SOURCE_DIR}/virtual_threads.py" "$<TARGET_FILE:nebis_jni>" ${jdk}
-        LABELS integration TIMEOUT 1200 PROCESSORS 2 TIER ${tier})
-    set_tests_properties(spring.${name} PROPERTIES FIXTURES_REQUIRED java)
-endfunction()
-
-# Java 21 is the stricter of the two, because `synchronized` pins a virtual thread there.
-nebis_virtual_threads_test(virtual_threads 21 2)
-nebis_virtual_threads_test(virtual_threads_newest 25 3)
+nebis_script_test(spring.virtual_threads
+    COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run --strict postgres --
+            "${CMAKE_CURRENT_SOURCE_DIR}/virtual_threads.py" "$<TARGET_FILE:nebis_jni>"
+    LABELS integration TIMEOUT 1200 PROCESSORS 2 TIER 2)
+set_tests_properties(spring.virtual_threads PROPERTIES FIXTURES_REQUIRED java)
 
 # The drivers' conformance suites, in a program that starts a JVM for its connections.
 find_library(NEBIS_JVM jvm HINTS "${NEBIS_JNI_INCLUDE}/../lib/server" REQUIRED)

@@ -28,18 +28,17 @@ ROOT = Path(__file__).resolve().parents[2]
 LIBRARY = Path(sys.argv.pop(1)).resolve()
 NEBIS = Path(sys.argv.pop(1)).resolve()
 BOOT_3 = re.search(r"<version>(.+)</version>", (ROOT / "bindings/java/pom.xml").read_text())[1]
-BOOT_4 = "4.1.0"
-OLDEST_BOOT = "3.2.0"
+BOOT_4 = "4.2.1"
+OLDEST_BOOT = "3.4.4"  # the first that reads the class files of Java 25
 OLDEST_ROCKETMQ, NEWEST_ROCKETMQ = "2.2.3", "2.3.6"
 # CI runs one version of each major release, and `make test-long` also the oldest ones.
-VERSIONS = ("3.2.9", BOOT_3, "4.0.3", BOOT_4) if os.environ.get("NEBIS_ALL_BOOT_VERSIONS") else (BOOT_3, BOOT_4)
+VERSIONS = ((OLDEST_BOOT, BOOT_3, "4.0.11", "4.1.4", BOOT_4) if os.environ.get("NEBIS_ALL_BOOT_VERSIONS")
+            else (BOOT_3, BOOT_4))
 SHARDED = f"{BOOT_3}-sharded"
-JAVA = ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xshare:auto", "-Xmx384m"]
+# Each jar's manifest must permit JNI.
+JAVA = ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xshare:auto", "-Xmx384m",
+        "--illegal-native-access=deny"]
 PATIENCE = 180
-# The oldest Boot lacks these, so the starter checks for them at run time.
-CHECKED_BEFORE_USE = {"BeanFactoryAnnotationUtils.getQualifierValue", "HandlerMethod.createWithValidateFlags",
-                      "JedisClientConfigBuilderCustomizer", "JedisClientConfiguration.getCustomizer",
-                      "LettuceClientConfiguration.getVerifyMode"}
 DEMO_APPLICATION = """package com.example.demo;
 
 @org.springframework.boot.autoconfigure.SpringBootApplication
@@ -262,9 +261,9 @@ class Installed(unittest.TestCase):
     def test_the_starter_uses_only_what_the_oldest_and_the_newest_boot_have(self):
         starter, = (self.work / "repository/io/nebis/nebis-spring-boot-starter").glob("*/*[0-9].jar")
         crash_test, = (self.work / "repository/io/nebis/nebis-spring-test").glob("*/*[0-9].jar")
-        for version, checked in (OLDEST_BOOT, CHECKED_BEFORE_USE), (BOOT_4, set()):
+        for version in OLDEST_BOOT, BOOT_4:
             with self.subTest(version):
-                self.assertEqual(missing_references([starter, crash_test], version, self.folder), checked)
+                self.assertEqual(missing_references([starter, crash_test], version, self.folder), set())
 
     def test_the_oldest_and_the_newest_broker_libraries_have_the_private_fields(self):
         starter, = (self.work / "repository/io/nebis/nebis-spring-boot-starter").glob("*/*[0-9].jar")

@@ -79,7 +79,7 @@ def libraries(boot_version: str, folder: Path, rocketmq_version: str | None = No
           <version>{boot_version}</version><relativePath/></parent>
         <artifactId>linkage</artifactId><dependencies>{dependencies}</dependencies></project>""")
     subprocess.run([ROOT / "tools/maven", "-f", folder / "pom.xml", f"-Dmdep.outputFile={folder / boot_version}",
-                    "org.apache.maven.plugins:maven-dependency-plugin:3.6.1:build-classpath"], check=True)
+                    "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:build-classpath"], check=True)
     return (folder / boot_version).read_text().split(os.pathsep)
 
 

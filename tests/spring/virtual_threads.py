@@ -1,27 +1,19 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Runs the JUnit tests of virtual threads with two carriers, on one version of the JDK.
+"""Runs the JUnit tests of virtual threads with two carriers.
 
 The classes must be compiled, as by `tools/maven test-compile`.
-Usage: tools/servers run --strict postgres -- virtual_threads.py LIBNEBIS_JNI.SO VERSION
+Usage: tools/servers run --strict postgres -- virtual_threads.py LIBNEBIS_JNI.SO
 """
-import os
 import subprocess
 import sys
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tools"))
-from server_kinds import conda  # noqa: E402
-
 OPTIONS = ("-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx384m --enable-native-access=ALL-UNNAMED "
            "-Djdk.virtualThreadScheduler.parallelism=2 -Djdk.virtualThreadScheduler.maxPoolSize=2")
 
-version = sys.argv[2]
-variable = f"NEBIS_JDK_{version}"
-home = os.environ.get(variable) or conda.install("openjdk", version, f"set {variable} to a JDK") / "lib/jvm"
-print(f"Java {version}", flush=True)
 subprocess.run([ROOT / "tools/maven", "-Pcompiled", "--projects", "application-tests", "--also-make", "test",
-                "-Dtest=VirtualThreadsTest", "-Dsurefire.failIfNoSpecifiedTests=false", f"-Djvm={home}/bin/java",
+                "-Dtest=VirtualThreadsTest", "-Dsurefire.failIfNoSpecifiedTests=false",
                 f"-DargLine={OPTIONS}", "-DtempDir=surefire-virtual", f"-Dnebis.library.path={sys.argv[1]}"],
                check=True)

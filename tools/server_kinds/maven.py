@@ -12,7 +12,7 @@ import xml.sax.saxutils
 from .base import Failure, need
 
 PINS = pathlib.Path(__file__).resolve().parent / "jars"
-COPY = "org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies"
+COPY = "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies"
 
 
 def jars(name: str) -> str:

@@ -67,7 +67,7 @@
     <dependency>
       <groupId>org.mybatis</groupId>
       <artifactId>mybatis</artifactId>
-      <version>3.5.16</version>
+      <version>3.6.0</version>
       <scope>test</scope>
     </dependency>
   </dependencies>

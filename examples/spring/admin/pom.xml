@@ -29,12 +29,12 @@
     <dependency>
       <groupId>com.baomidou</groupId>
       <artifactId>mybatis-plus-spring-boot3-starter</artifactId>
-      <version>3.5.7</version>
+      <version>3.5.19</version>
     </dependency>
     <dependency>
       <groupId>com.baomidou</groupId>
       <artifactId>dynamic-datasource-spring-boot3-starter</artifactId>
-      <version>4.3.1</version>
+      <version>4.5.0</version>
     </dependency>
     <dependency>
       <groupId>org.mariadb.jdbc</groupId>

@@ -11,11 +11,6 @@
   <artifactId>nebis-example-rpc</artifactId>
   <name>Example: services with gRPC, Dubbo and TCC</name>
 
-  <properties>
-    <grpc.version>1.76.0</grpc.version>
-    <protobuf.version>4.34.2</protobuf.version>
-  </properties>
-
   <dependencyManagement>
     <dependencies>
       <dependency>
@@ -57,7 +52,7 @@
     <dependency>
       <groupId>org.apache.dubbo</groupId>
       <artifactId>dubbo-spring-boot-starter</artifactId>
-      <version>3.3.5</version>
+      <version>3.3.7</version>
     </dependency>
     <dependency>
       <groupId>org.apache.seata</groupId>
@@ -89,7 +84,7 @@
     <dependency>
       <groupId>org.springframework.cloud</groupId>
       <artifactId>spring-cloud-stream-binder-rabbit</artifactId>
-      <version>${spring-cloud-modules.version}</version>
+      <version>4.3.1</version>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -110,9 +105,9 @@
       <plugin>
         <groupId>io.github.ascopes</groupId>
         <artifactId>protobuf-maven-plugin</artifactId>
-        <version>3.10.3</version>
+        <version>5.1.14</version>
         <configuration>
-          <protocVersion>${protobuf.version}</protocVersion>
+          <protoc>${protobuf.version}</protoc>
           <ignoreProjectDependencies>true</ignoreProjectDependencies>
           <importDependencies>
             <importDependency>
@@ -121,14 +116,14 @@
               <version>${protobuf.version}</version>
             </importDependency>
           </importDependencies>
-          <binaryMavenPlugins>
-            <binaryMavenPlugin>
+          <plugins>
+            <plugin kind="binary-maven">
               <groupId>io.grpc</groupId>
               <artifactId>protoc-gen-grpc-java</artifactId>
               <version>${grpc.version}</version>
               <options>@generated=omit</options>
-            </binaryMavenPlugin>
-          </binaryMavenPlugins>
+            </plugin>
+          </plugins>
         </configuration>
         <executions>
           <execution>

@@ -11,10 +11,6 @@
 
   <artifactId>nebis-compat-libraries</artifactId>
 
-  <properties>
-    <grpc.version>1.76.0</grpc.version>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>org.springframework.boot</groupId>

@@ -29,14 +29,13 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.annotation.Autowired;
-import org.springframework.core.task.VirtualThreadTaskExecutor;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.RestController;
 
-/** Needs Java 21 or newer, with two carriers. Each test would stop if a waiting request held one of them. */
+/** Needs two carriers. Each test would stop if a waiting request held one of them. */
 @Tag("virtual")
 class VirtualThreadsTest {
     private static final int CLICKS = 10;
@@ -112,7 +111,7 @@ class VirtualThreadsTest {
         }
     }
 
-    /** A class initializer pins its thread on every Java version. */
+    /** A class initializer pins its thread. */
     private static final class PinnedWaiter {
         static {
             release.join();
@@ -124,8 +123,7 @@ class VirtualThreadsTest {
         try (Recording pins = new Recording()) {
             start(pins);
             release = new CompletableFuture<>();
-            Thread waiter = new VirtualThreadTaskExecutor().getVirtualThreadFactory().newThread(PinnedWaiter::new);
-            waiter.start();
+            Thread waiter = Thread.startVirtualThread(PinnedWaiter::new);
             await().atMost(App.PATIENCE).until(() -> LockSupport.getBlocker(waiter) != null
                     && waiter.getState() == Thread.State.WAITING);
             release.complete(null);
@@ -179,7 +177,7 @@ class VirtualThreadsTest {
     }
 
     /**
-     * Returns the stacks of the threads that held their carrier while they waited for a future. Java 25 also records a
+     * Returns the stacks of the threads that held their carrier while they waited for a future. The JVM also records a
      * pin when two threads load one of the future's classes at once, but neither of them parks.
      */
     private static List<String> pinnedWaits(Recording pins, Path folder) throws IOException {

@@ -33,7 +33,7 @@ class ServicesTest {
     private suspend fun insert() = database.sql("insert into suspended values (:id)").bind("id", work.id).await()
 
     private fun rows() = database.sql("select from suspended where id = :id").bind("id", work.id).map { _ -> 1 }.all()
-        .count().block()
+        .count().block()!!
 
     /** Returns the value, the code of a refusal, or the message of another exception. */
     private fun outcome(call: suspend () -> Any?): Any? = try {

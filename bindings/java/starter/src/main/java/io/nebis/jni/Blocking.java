@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.jni;
 
-import java.lang.invoke.MethodHandle;
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.MethodType;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
@@ -15,25 +12,21 @@ import java.util.function.Supplier;
 
 /**
  * Calls native functions that may wait. A virtual thread would hold its carrier in such a function, so it parks while
- * a platform thread makes the call. Its caller must not hold a monitor, which also pins the carrier before Java 24.
+ * a platform thread makes the call.
  */
 final class Blocking {
     /** Limits the threads of waiting duplicates. Running attempts take no permit, so that they can always finish. */
     private static final Semaphore CLAIMS = new Semaphore(1024, true);
     private static final long IDLE_SECONDS = 30;
-    private static final MethodHandle IS_VIRTUAL = findIsVirtual();
     private static final Executor THREADS = new ThreadPoolExecutor(0, Integer.MAX_VALUE, IDLE_SECONDS, TimeUnit.SECONDS,
-            new SynchronousQueue<>(), task -> {
-                Thread thread = new Thread(null, task, "nebis-native", 0, false);
-                thread.setDaemon(true);
-                return thread;
-            });
+            new SynchronousQueue<>(),
+            Thread.ofPlatform().name("nebis-native").daemon().inheritInheritableThreadLocals(false).factory());
 
     private Blocking() { }
 
     /** Like {@link #call}, for a function that starts a request. */
     static <T> T claim(Supplier<T> function) {
-        if (!onVirtualThread()) {
+        if (!Thread.currentThread().isVirtual()) {
             return function.get();
         }
         CLAIMS.acquireUninterruptibly();
@@ -46,7 +39,7 @@ final class Blocking {
 
     /** As in native code, an interrupt does not end the wait. */
     static <T> T call(Supplier<T> function) {
-        if (!onVirtualThread()) {
+        if (!Thread.currentThread().isVirtual()) {
             return function.get();
         }
         try {
@@ -64,22 +57,5 @@ final class Blocking {
             function.run();
             return null;
         });
-    }
-
-    private static boolean onVirtualThread() {
-        try {
-            return (boolean) IS_VIRTUAL.invokeExact(Thread.currentThread());
-        } catch (Throwable e) {
-            throw new IllegalStateException("Thread.isVirtual() failed", e);
-        }
-    }
-
-    private static MethodHandle findIsVirtual() {
-        try {
-            return MethodHandles.publicLookup()
-                    .findVirtual(Thread.class, "isVirtual", MethodType.methodType(boolean.class));
-        } catch (ReflectiveOperationException beforeJava19) {
-            return MethodHandles.dropArguments(MethodHandles.constant(boolean.class, false), 0, Thread.class);
-        }
     }
 }

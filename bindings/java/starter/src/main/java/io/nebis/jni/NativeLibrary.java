@@ -42,6 +42,7 @@ public final class NativeLibrary {
      *
      * @throws NativeLibraryException if this system cannot load it
      */
+    @SuppressWarnings("restricted")
     public static synchronized void load(String path, String extractTo) {
         if (loaded) {
             return;
@@ -80,6 +81,7 @@ public final class NativeLibrary {
         return file;
     }
 
+    @SuppressWarnings("restricted")
     private static void loadFile(Path file, Platform platform) {
         try {
             System.load(file.toString());

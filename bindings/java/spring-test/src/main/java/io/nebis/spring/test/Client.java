@@ -188,11 +188,10 @@ final class Client {
     }
 
     /** The JVM knows the owners of monitors and of exclusive locks, unless they are virtual threads. */
-    @SuppressWarnings("deprecation") // Java 17 has no threadId()
     private Optional<String> awaitedLock(Thread waiting) {
         List<Thread> parked = deadThreads();
-        ThreadInfo info = ManagementFactory.getThreadMXBean().getThreadInfo(waiting.getId());
-        if (info == null || parked.stream().noneMatch(owner -> owner.getId() == info.getLockOwnerId())) {
+        ThreadInfo info = ManagementFactory.getThreadMXBean().getThreadInfo(waiting.threadId());
+        if (info == null || parked.stream().noneMatch(owner -> owner.threadId() == info.getLockOwnerId())) {
             return Optional.empty();
         }
         return Optional.of("the Java lock at " + probes.lines.of(waiting));

@@ -95,7 +95,7 @@ final class SettingsReader {
 
     private void readProperty(ConfigurationProperty property, Map<String, Written> found) {
         Origin origin = property.getOrigin();
-        // In early releases of Boot 3.2, a PropertySourceOrigin does not wrap another origin.
+        // A PropertySourceOrigin need not wrap another origin.
         if (origin instanceof OriginProvider wrapper && wrapper.getOrigin() != null) {
             origin = wrapper.getOrigin();
         } else if (origin instanceof PropertySourceOrigin place

@@ -23,9 +23,6 @@ import org.springframework.util.ClassUtils;
 
 /** Finds what would keep a suspend function from being protected. */
 public final class SuspendChecks {
-    /** With this class, Spring's transaction advice calls the function itself, and skips the advice inside it. */
-    private static final String OLD_TRANSACTIONS =
-            "org.springframework.transaction.interceptor.TransactionAspectSupport$KotlinDelegate";
     private static final String CONTEXT = Type.getInternalName(IdempotentContext.class);
 
     private final Method function;
@@ -45,10 +42,6 @@ public final class SuspendChecks {
                 || !ClassUtils.isPresent("kotlinx.coroutines.reactor.MonoKt", loader)) {
             return "Spring needs kotlin-reflect and kotlinx-coroutines-reactor to follow a suspend function to its "
                     + "end; add both dependencies";
-        }
-        if (ClassUtils.isPresent(OLD_TRANSACTIONS, loader)) {
-            return "this version of Spring does not run all advice of a suspend function; use Spring Framework 6.1.12 "
-                    + "or newer, or return a Mono";
         }
         SuspendChecks search = new SuspendChecks(function);
         search.read(search.owner);

@@ -22,7 +22,6 @@ import org.springframework.transaction.interceptor.RuleBasedTransactionAttribute
 import org.springframework.transaction.interceptor.TransactionAttribute;
 import org.springframework.transaction.interceptor.TransactionAttributeSource;
 import org.springframework.transaction.interceptor.TransactionInterceptor;
-import org.springframework.util.ClassUtils;
 import org.springframework.util.StringUtils;
 
 /**
@@ -33,9 +32,6 @@ import org.springframework.util.StringUtils;
 record DeclaredTransaction(TransactionAttribute attribute, DataSource dataSource) {
     /** The bean that {@code @EnableTransactionManagement} declares. */
     private static final String INTERCEPTOR = "transactionInterceptor";
-    /** From Spring 6.2, a qualifier on the class selects the transaction manager. */
-    private static final boolean HAS_TYPE_QUALIFIERS =
-            ClassUtils.hasAtLeastOneMethodWithName(BeanFactoryAnnotationUtils.class, "getQualifierValue");
 
     /** Returns null if the method is not transactional. */
     static DeclaredTransaction of(IdempotentMethod method, BeanFactory beans) {
@@ -64,7 +60,7 @@ record DeclaredTransaction(TransactionAttribute attribute, DataSource dataSource
         if (StringUtils.hasText(attribute.getQualifier())) {
             return qualified(beans, attribute.getQualifier());
         }
-        String typeQualifier = HAS_TYPE_QUALIFIERS ? BeanFactoryAnnotationUtils.getQualifierValue(type) : null;
+        String typeQualifier = BeanFactoryAnnotationUtils.getQualifierValue(type);
         TransactionManager manager = StringUtils.hasText(typeQualifier) ? qualified(beans, typeQualifier) : null;
         if (manager == null) {
             manager = advice.getTransactionManager();

@@ -15,7 +15,6 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 /** Learns how the current transaction ends for the work that was done in it so far. */
 final class TransactionWatch implements TransactionSynchronization {
     private final Set<Object> laterSavepoints = Collections.newSetFromMap(new IdentityHashMap<>());
-    private final boolean mayBeUndone = Savepoints.mayUndoSilently();
     private final LateCommit lateCommit = new LateCommit();
     private boolean committing;
     private boolean undone;
@@ -104,7 +103,7 @@ final class TransactionWatch implements TransactionSynchronization {
         boolean followsCommit;
         synchronized (this) {
             reported = endingOf(status);
-            followsCommit = status == STATUS_COMMITTED && !committing && !undone && !mayBeUndone && dynamicId == null;
+            followsCommit = status == STATUS_COMMITTED && !committing && !undone && dynamicId == null;
         }
         if (!followsCommit || !lateCommit.whenEnded(late -> end(late == Writes.COMMITTED ? Ending.COMMITTED
                 : late == Writes.NONE ? Ending.ROLLED_BACK : Ending.UNDECIDED))) {
@@ -133,7 +132,7 @@ final class TransactionWatch implements TransactionSynchronization {
         }
         if (status == STATUS_COMMITTED) {
             // Without `committing`, the work was done in a callback after the commit.
-            return committing && !mayBeUndone ? Ending.COMMITTED : Ending.UNDECIDED;
+            return committing ? Ending.COMMITTED : Ending.UNDECIDED;
         }
         // Spring also reports a rollback after a commit whose reply was lost.
         return committing ? Ending.UNDECIDED : Ending.ROLLED_BACK;

@@ -148,6 +148,7 @@ final class Jackson3Json implements ValueJson {
 
     /** Stores Spring Data's pages as {@link StoredPage}. */
     private static final class Pages extends Deserializers.Base {
+        @SuppressWarnings("deprecation")  // Spring Boot 4.0 began with Jackson 3.0, which lacks the successor
         static void addTo(SimpleModule.SetupContext context) {
             SimpleSerializers serializers = new SimpleSerializers();
             serializers.addSerializer(Slice.class, new StdDelegatingSerializer(new StdConverter<Slice<?>, Object>() {

@@ -44,7 +44,7 @@ final class KafkaDeadLetters {
     private final Supplier<Map<String, Object>> consumerProperties;
     private final String group;
     private final String topic;
-    /** Guards the two clients. A monitor would pin the carrier of a virtual thread that waits for the broker. */
+    /** Guards the two clients. */
     private final Lock lock = new ReentrantLock();
     private KafkaConsumer<byte[], byte[]> source;
     private KafkaProducer<byte[], byte[]> producer;

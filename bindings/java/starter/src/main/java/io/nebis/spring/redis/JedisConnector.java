@@ -13,7 +13,6 @@ import org.springframework.data.redis.connection.RedisPassword;
 import org.springframework.data.redis.connection.RedisSentinelConfiguration;
 import org.springframework.data.redis.connection.jedis.JedisClientConfiguration;
 import org.springframework.data.redis.connection.jedis.JedisConnectionFactory;
-import org.springframework.util.ClassUtils;
 import org.springframework.util.StringUtils;
 import redis.clients.jedis.Connection;
 import redis.clients.jedis.DefaultJedisClientConfig;
@@ -60,11 +59,7 @@ final class JedisConnector implements Connector {
         client.getSslSocketFactory().ifPresent(config::sslSocketFactory);
         client.getSslParameters().ifPresent(config::sslParameters);
         client.getHostnameVerifier().ifPresent(config::hostnameVerifier);
-        // Spring Data Redis has the customizer from 3.4 on.
-        if (ClassUtils.hasMethod(JedisClientConfiguration.class, "getCustomizer")
-                && client.getCustomizer().isPresent()) {
-            client.getCustomizer().get().customize(config);
-        }
+        client.getCustomizer().ifPresent(customizer -> customizer.customize(config));
         return config.protocol(null).database(0).timeoutMillis(TIMEOUT_MILLIS).build();
     }
 

@@ -26,7 +26,6 @@ import org.springframework.data.redis.connection.RedisSentinelConfiguration;
 import org.springframework.data.redis.connection.lettuce.LettuceClientConfiguration;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 import org.springframework.data.redis.connection.lettuce.RedisCredentialsProviderFactory;
-import org.springframework.util.ClassUtils;
 import org.springframework.util.StringUtils;
 import org.springframework.util.function.SingletonSupplier;
 
@@ -77,18 +76,13 @@ final class LettuceConnector implements Connector {
     }
 
     @Override
-    @SuppressWarnings("deprecation")  // Spring Data Redis has getVerifyMode from 3.4 on
     public RedisStream connect(Endpoint endpoint) throws LoginException {
         RedisURI uri = RedisURI.create(endpoint.host(), endpoint.port());
         uri.setCredentialsProvider((endpoint.sentinel() ? forSentinels : forServers).get());
         uri.setTimeout(Duration.ofMillis(TIMEOUT_MILLIS));
         uri.setSsl(settings.isUseSsl());
         uri.setStartTls(settings.isStartTls());
-        if (ClassUtils.hasMethod(LettuceClientConfiguration.class, "getVerifyMode")) {
-            uri.setVerifyPeer(settings.getVerifyMode());
-        } else {
-            uri.setVerifyPeer(settings.isVerifyPeer());
-        }
+        uri.setVerifyPeer(settings.getVerifyMode());
         try {
             return new LettuceStream(client, uri, this::track);
         } catch (RuntimeException e) {

@@ -7,7 +7,6 @@ import org.aopalliance.intercept.MethodInterceptor;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.core.MethodParameter;
 import org.springframework.core.annotation.SynthesizingMethodParameter;
-import org.springframework.util.ClassUtils;
 import org.springframework.validation.BindingResult;
 import org.springframework.validation.annotation.ValidationAnnotationUtils;
 import org.springframework.validation.method.MethodValidationResult;
@@ -18,10 +17,6 @@ import org.springframework.web.method.HandlerMethod;
  * So a request that a validator refuses is read again without validators, only to look for its record.
  */
 public final class Handlers {
-    /** In the first releases of Spring 6.1, the constructor sets these flags. */
-    private static final boolean NEEDS_VALIDATE_FLAGS =
-            ClassUtils.hasMethod(HandlerMethod.class, "createWithValidateFlags");
-
     private Handlers() { }
 
     /** Returns whether an exception reports invalid arguments. */
@@ -38,8 +33,7 @@ public final class Handlers {
 
     /** Returns the method with advice around all of its bean's own. */
     public static HandlerMethod around(HandlerMethod method, MethodInterceptor... advice) {
-        HandlerMethod copy = proxied(method, advice);
-        return NEEDS_VALIDATE_FLAGS ? copy.createWithValidateFlags() : copy;
+        return proxied(method, advice).createWithValidateFlags();
     }
 
     /** Like {@link #around}, but no validator sees the arguments. The advice must keep the method from running. */

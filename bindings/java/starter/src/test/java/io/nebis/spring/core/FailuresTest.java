@@ -57,8 +57,8 @@ class FailuresTest {
 
     enum Codes implements ErrorCode { OUT_OF_STOCK }
 
+    @SuppressWarnings("serial") // Nebis stores its fields as JSON
     static class Refusal extends Exception {
-        private static final long serialVersionUID = 1L;
         private final ErrorCode code;
         private final List<Long> items;
 
