@@ -14,9 +14,6 @@ STORE  ?=
 GATE   ?=
 SERVERS ?= redis redis-acl redis-tls redis-sentinel redis-cluster postgres postgres-tls mariadb mariadb-tls etcd etcd-tls etcd-cluster zookeeper zookeeper-cluster
 
-# clang 14's sanitizers can't run where the kernel scatters addresses over 32 bits; where we may, turn that off.
-FIXED  := $(shell setarch -R true 2>/dev/null && echo setarch -R)
-
 GROUPS  = $(shell sed -n 's/^    "\([a-z]*\) .*/\1/p' cmake/NebisGroups.cmake)
 
 # $(call CONFIGURE,PRESET[,FOLDER]): CMake reads CXX only in a new build folder, so another CXX starts afresh.
@@ -124,7 +121,7 @@ run-spring:  ## Run the Spring Boot services while killing them (ARGS=orders, ho
 	examples/spring/scenes/run --library build/$(PRESET)/lib/libnebis_jni.so --nebis build/$(PRESET)/bin/nebis $(ARGS)
 
 run-receipts:  ## Run twelve mishaps on Django and Express shops with each form of receipts, behind two gateways (ARGS='--only deadlock')
-	@tools/deps receipts
+	@tools/deps test
 	$(call BUILD,$(PRESET)) --target nebis
 	examples/receipts/run build/$(PRESET)/bin/nebis $(ARGS)
 
@@ -182,13 +179,13 @@ test-long: deps  ## Run the long tests: torture, soak, broker chaos, mutations a
 
 sanitize: deps  ## Run the unit, race and kill tests under ThreadSanitizer, then AddressSanitizer and UBSan
 	$(call BUILD,tsan)
-	$(FIXED) tools/run-ctest tsan -j$(TESTS)
+	tools/run-ctest tsan -j$(TESTS)
 	$(call BUILD,asan)
-	$(FIXED) tools/run-ctest asan -j$(TESTS)
+	tools/run-ctest asan -j$(TESTS)
 
 sanitize-quick: sanitize-quick-build  ## Run the race tests under ThreadSanitizer, and the parser tests under AddressSanitizer and UBSan
-	$(FIXED) tools/run-ctest tsan-race -j$(TESTS)
-	$(FIXED) tools/run-ctest asan-parser -j$(TESTS)
+	tools/run-ctest tsan-race -j$(TESTS)
+	tools/run-ctest asan-parser -j$(TESTS)
 
 .PHONY: test-rest-build sanitize-quick-build
 test-rest-build: deps

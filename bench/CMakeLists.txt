@@ -5,7 +5,7 @@ add_compile_options(${NEBIS_UNOPTIMIZED})
 add_library(nebis_bench_harness STATIC main.cpp harness.cpp machine.cpp workload.cpp in_flight.cpp filled.cpp
             filled_cases.cpp)
 target_include_directories(nebis_bench_harness PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}" "${Nebis_SOURCE_DIR}/src")
-target_link_libraries(nebis_bench_harness PRIVATE nebis_flags SQLite::SQLite3 CLI11::CLI11 PUBLIC Nebis::core nebis_source_dir)
+target_link_libraries(nebis_bench_harness PRIVATE nebis_flags SQLite3::SQLite3 CLI11::CLI11 PUBLIC Nebis::core nebis_source_dir)
 string(TOUPPER "${CMAKE_BUILD_TYPE}" _nebis_type)
 target_compile_definitions(nebis_bench_harness PUBLIC
     NEBIS_COMPILER="${CMAKE_CXX_COMPILER}"

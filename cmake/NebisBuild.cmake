@@ -1,9 +1,10 @@
 # How everything is compiled. Nothing here leaks into the installed package: the flags travel on the interface
 # target nebis_flags, which is linked as $<BUILD_INTERFACE:…>.
 
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # there are no modules, and the scan would turn batches off
 
 # Most of a compilation is reading headers: a batch of sources takes far less time than each alone. In another project,
 # these variables apply only to Nebis's own targets.
@@ -51,10 +52,6 @@ if(PROJECT_IS_TOP_LEVEL)
     endif()
     if(NEBIS_SANITIZE MATCHES "undefined")
         add_compile_options(-fno-sanitize-recover=all)
-        if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-            # clang 14 can't assemble its check of function types in batches of inline functions.
-            add_compile_options(-fno-sanitize=function)
-        endif()
     endif()
     if(NEBIS_SANITIZE MATCHES "thread")
         # TSan knows no fences; Asio has a switch for that.
@@ -91,23 +88,18 @@ function(nebis_compile_alone)
 endfunction()
 
 add_library(nebis_flags INTERFACE)
-target_compile_features(nebis_flags INTERFACE cxx_std_20)
+target_compile_features(nebis_flags INTERFACE cxx_std_23)
 target_compile_options(nebis_flags INTERFACE -Wall -Wextra -Wpedantic -Wno-mismatched-new-delete)
 set(_nebis_werror ${NEBIS_WERROR})
 if(NEBIS_WERROR STREQUAL "AUTO")
-    # CI keeps the sources free of the warnings of Debian 12's g++. Those of another compiler must not stop a build.
-    set(_nebis_compiler "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION} ${CMAKE_CXX_LIBRARY_ARCHITECTURE}")
-    string(COMPARE EQUAL "${_nebis_compiler}" "GNU 12.2.0 x86_64-linux-gnu" _nebis_werror)
+    # CI keeps the sources free of the warnings of g++ 16.2. Those of another compiler must not stop a build.
+    set(_nebis_compiler "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION} ${CMAKE_SYSTEM_PROCESSOR}")
+    string(COMPARE EQUAL "${_nebis_compiler}" "GNU 16.2.0 x86_64" _nebis_werror)
 endif()
 if(_nebis_werror)
     target_compile_options(nebis_flags INTERFACE -Werror -Werror=invalid-pch)
 endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-    # g++ 12 reports std::string's own operator+ (GCC PR 105651), at -O3 also as an overflow.
-    target_compile_options(nebis_flags INTERFACE -Wno-restrict $<$<CONFIG:Release>:-Wno-stringop-overflow>)
-    if(CMAKE_CXX_COMPILER_VERSION VERSION_LESS 13)
-        target_compile_options(nebis_flags INTERFACE $<$<CONFIG:Release>:-Wno-array-bounds>)
-    endif()
     # At -O3 it reports its own clean-up of nested aggregates; the preset dev keeps this warning.
     target_compile_options(nebis_flags INTERFACE $<$<CONFIG:Release>:-Wno-maybe-uninitialized>)
     if(NEBIS_BATCHES)

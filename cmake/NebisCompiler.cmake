@@ -4,9 +4,9 @@
 # An installed clang may be too old for Nebis, or for the system's standard library.
 function(nebis_check_compiler_ result compiler)
     set(probe "${CMAKE_BINARY_DIR}/CMakeFiles/compiler_probe.cpp")
-    file(WRITE "${probe}" "#if defined(__clang__) && __clang_major__ < 14\n#error too old\n#endif\n"
-                          "#include <chrono>\n#include <coroutine>\n")
-    execute_process(COMMAND "${compiler}" -std=c++20 -fsyntax-only "${probe}" RESULT_VARIABLE failed OUTPUT_QUIET ERROR_QUIET)
+    file(WRITE "${probe}" "#if defined(__clang__) && __clang_major__ < 22\n#error too old\n#endif\n"
+                          "#include <chrono>\n#include <expected>\n#include <print>\n")
+    execute_process(COMMAND "${compiler}" -std=c++23 -fsyntax-only "${probe}" RESULT_VARIABLE failed OUTPUT_QUIET ERROR_QUIET)
     if(failed)
         set(${result} FALSE PARENT_SCOPE)
     endif()

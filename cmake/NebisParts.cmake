@@ -159,17 +159,11 @@ if(NEBIS_BUILD_DASHBOARD)
     if(NEBIS_NODE)
         execute_process(COMMAND "${NEBIS_NODE}" -p process.versions.node OUTPUT_VARIABLE _nebis_node_version)
     endif()
-    if(_nebis_node_version VERSION_LESS 18)
+    if(_nebis_node_version VERSION_LESS 26)
         unset(NEBIS_NODE CACHE)  # the next run looks again
         unset(NEBIS_NPM CACHE)
     endif()
-    nebis_needs_("nodejs (18 or newer)" FOUND NEBIS_NODE UNLESS NEBIS_BUILD_DASHBOARD)
-    if(NOT NEBIS_NPM)  # for dashboard/download.mjs
-        find_path(NEBIS_NODE_MODULES registry-auth-token/package.json PATHS /usr/share/nodejs)
-        find_program(NEBIS_CURL curl)
-        nebis_needs_("npm (or curl and node-registry-auth-token)" FOUND NEBIS_NODE_MODULES NEBIS_CURL
-                     UNLESS NEBIS_BUILD_DASHBOARD)
-    endif()
+    nebis_needs_("Node.js 26 or newer, with npm" FOUND NEBIS_NODE NEBIS_NPM UNLESS NEBIS_BUILD_DASHBOARD)
 endif()
 
 # ---- adapters with a library of their own. `make test` needs none of them; `make test-all` fails if one is left out.
@@ -192,6 +186,9 @@ if(NEBIS_WITH_GRPC OR NEBIS_WITH_ROCKETMQ)
     find_program(NEBIS_GRPC_PLUGIN grpc_cpp_plugin)
     if(Protobuf_FOUND AND NEBIS_GRPC_PLUGIN)  # without the plug-in, Debian's gRPC package is a fatal error
         find_package(gRPC CONFIG QUIET)
+    endif()
+    if(gRPC_FOUND)  # Debian 12's Abseil includes <ciso646>, which has a #warning
+        set_property(TARGET gRPC::grpc++ APPEND PROPERTY INTERFACE_COMPILE_OPTIONS -Wno-cpp)
     endif()
 endif()
 foreach(option IN ITEMS NEBIS_WITH_GRPC NEBIS_WITH_ROCKETMQ)
@@ -217,7 +214,7 @@ elseif(NEBIS_WITH_MONGODB)
 endif()
 
 if(NEBIS_SPRING_ONLY)
-    nebis_needs_("default-jdk-headless (JDK 17 or newer)" FOUND NEBIS_JNI_INCLUDE)
+    nebis_needs_("JDK 25 or newer" FOUND NEBIS_JNI_INCLUDE)
     find_program(NEBIS_MAVEN mvn)
     nebis_needs_(maven FOUND NEBIS_MAVEN)
     find_program(NEBIS_PATCHELF patchelf)

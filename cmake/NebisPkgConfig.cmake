@@ -3,7 +3,7 @@
 # The pkg-config packages of imported targets.
 set(NEBIS_PC_PACKAGES
     CURL::libcurl=libcurl EXPAT::EXPAT=expat GTest::gtest=gtest OpenSSL::Crypto=libcrypto OpenSSL::SSL=libssl
-    PostgreSQL::PostgreSQL=libpq SQLite::SQLite3=sqlite3 ZLIB::ZLIB=zlib gRPC::grpc++=grpc++
+    PostgreSQL::PostgreSQL=libpq SQLite3::SQLite3=sqlite3 ZLIB::ZLIB=zlib gRPC::grpc++=grpc++
     protobuf::libprotobuf=protobuf yaml-cpp=yaml-cpp yaml-cpp::yaml-cpp=yaml-cpp)
 # Libraries without a usable pkg-config file.
 set(NEBIS_PC_FLAGS Boost::json=-lboost_json Threads::Threads=-pthread prometheus-cpp::core=-lprometheus-cpp-core)

@@ -25,9 +25,10 @@ jobs:
           fetch-depth: 0
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: mamba-org/setup-micromamba@v2  # the tests install MongoDB, MySQL and a JDK with it
+      - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
+      - run: tools/toolchain
       - run: .ci/run
   ubuntu:
     runs-on: ubuntu-24.04
@@ -42,6 +43,10 @@ jobs:
         with:
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - run: tools/toolchain
       - run: HOME=/root tests/systems/readme  # Maven ignores the runner's HOME
   jar:
     runs-on: ubuntu-24.04
@@ -52,6 +57,10 @@ jobs:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - run: tools/toolchain
       - run: make test-platforms ARGS=--build-only
       # An artifact does not keep file modes.
       - run: tar -cf platforms.tar --exclude=build/portable/work build/platforms build/portable tests/platforms
@@ -82,10 +91,10 @@ jobs:
       - uses: actions/setup-java@v4
         with:
           distribution: temurin
-          java-version: 17
+          java-version: 25
       - uses: actions/setup-python@v5
         with:
-          python-version: "3.11"
+          python-version: "3.15"
       - run: tar -xf platforms.tar
       - run: build/portable/${{ matrix.target }}/platform_test
       - run: python tests/platforms/application_test.py build/platforms ${{ matrix.target }} java
@@ -93,7 +102,7 @@ jobs:
     needs: jar
     runs-on: ubuntu-24.04
     timeout-minutes: 20
-    container: eclipse-temurin:17-jre-alpine
+    container: eclipse-temurin:25-jre-alpine
     steps:
       - run: apk add python3
       - uses: actions/download-artifact@v4

@@ -30,7 +30,8 @@ jobs:
           fetch-depth: 0
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: mamba-org/setup-micromamba@v2  # the tests install MongoDB, MySQL, Helm, Kubernetes and two JDKs with it
+      - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
+      - run: tools/toolchain
       - run: ${{ matrix.run }}

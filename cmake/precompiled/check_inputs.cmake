@@ -5,7 +5,7 @@
 #
 # SUM is a hash of the contents, for ccache. STAMP also has the paths and times, because clang refuses a precompiled
 # header if one of them differs. Each is written only if it changes.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 
 list(GET COMPILE 0 compiler)
 execute_process(COMMAND ${COMPILE} --version OUTPUT_VARIABLE contents COMMAND_ERROR_IS_FATAL ANY)

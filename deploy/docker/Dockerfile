@@ -1,6 +1,9 @@
 # In the root of a clone: docker build -f deploy/docker/Dockerfile -t nebis .
 FROM debian:12 AS build
+COPY --from=mambaorg/micromamba:2 /bin/micromamba /usr/local/bin/micromamba
 WORKDIR /src
+COPY tools/toolchain tools/
+RUN tools/toolchain
 COPY . .
 RUN tools/deps package && apt-get upgrade -y && make package ARGS=tarball
 

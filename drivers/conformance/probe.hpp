@@ -3,6 +3,7 @@
 
 #include "nebis/error.hpp"
 
+#include <source_location>
 #include <sstream>
 #include <string>
 #include <string_view>
@@ -20,24 +21,17 @@ concept Printable = requires(std::ostream& out, const T& value) {
     out << value;
 };
 
-/// The source location of a check. Clang 14 has no std::source_location.
-struct Place {
-    const char* file;
-    unsigned line;
-    static constexpr Place here(const char* file = __builtin_FILE(), unsigned line = __builtin_LINE()) noexcept {
-        return {file, line};
-    }
-};
+using Place = std::source_location;
 
 /// Collects the failed checks of one case.
 class Probe {
 public:
-    void expect(bool kept, std::string_view promise, Place where = Place::here()) {
+    void expect(bool kept, std::string_view promise, Place where = Place::current()) {
         if (!kept) note(promise, {}, where);
     }
 
     template <class A, class B>
-    void equal(const A& seen, const B& wanted, std::string_view promise, Place where = Place::here()) {
+    void equal(const A& seen, const B& wanted, std::string_view promise, Place where = Place::current()) {
         if (seen == wanted) return;
         std::ostringstream out;
         if constexpr (Printable<A> && Printable<B>) out << "seen " << seen << ", promised " << wanted;
@@ -46,18 +40,18 @@ public:
 
     /// Returns the value. On an error, records a failure and ends the case.
     template <class T>
-    T take(Result<T> result, std::string_view promise, Place where = Place::here()) {
+    T take(Result<T> result, std::string_view promise, Place where = Place::current()) {
         if (result) return std::move(*result);
         note(promise, result.error().text(), where);
         throw Stop{broken_.back()};
     }
-    void take(Result<void> result, std::string_view promise, Place where = Place::here()) {
+    void take(Result<void> result, std::string_view promise, Place where = Place::current()) {
         if (result) return;
         note(promise, result.error().text(), where);
         throw Stop{broken_.back()};
     }
 
-    void require(bool kept, std::string_view promise, Place where = Place::here()) {
+    void require(bool kept, std::string_view promise, Place where = Place::current()) {
         if (kept) return;
         note(promise, {}, where);
         throw Stop{broken_.back()};
@@ -73,10 +67,10 @@ public:
 
 private:
     void note(std::string_view promise, std::string_view seen, Place where) {
-        std::string_view file = where.file;
+        std::string_view file = where.file_name();
         if (const auto slash = file.rfind('/'); slash != std::string_view::npos) file.remove_prefix(slash + 1);
         std::ostringstream out;
-        out << file << ':' << where.line << ": " << promise;
+        out << file << ':' << where.line() << ": " << promise;
         if (!seen.empty()) out << " (" << seen << ')';
         broken_.push_back(out.str());
     }

@@ -1,5 +1,5 @@
 # [function]
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(shop LANGUAGES CXX)
 
 find_package(Nebis CONFIG REQUIRED)

@@ -1,6 +1,6 @@
 add_library(nebis_strawman STATIC strawman.cpp sqlite_strawman.cpp)
 target_include_directories(nebis_strawman PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}")
-target_link_libraries(nebis_strawman PRIVATE nebis_flags SQLite::SQLite3 PUBLIC Threads::Threads)
+target_link_libraries(nebis_strawman PRIVATE nebis_flags SQLite3::SQLite3 PUBLIC Threads::Threads)
 
 # The same in a real Redis and on real databases.
 add_library(nebis_strawman_engines STATIC redis_lock.cpp postgres_table.cpp mysql_table.cpp)

@@ -15,7 +15,7 @@ add_library(nebis_torture_stage STATIC load.cpp http_target.cpp islands.cpp engi
 nebis_compile_alone(mysql_witness.cpp document_stores.cpp opensearch_witness.cpp)
 target_include_directories(nebis_torture_stage SYSTEM PRIVATE "${NEBIS_MARIADB_INCLUDE}")
 target_include_directories(nebis_torture_stage PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}")
-target_link_libraries(nebis_torture_stage PRIVATE nebis_flags nebis_source_dir SQLite::SQLite3 PostgreSQL::PostgreSQL mariadb
+target_link_libraries(nebis_torture_stage PRIVATE nebis_flags nebis_source_dir SQLite3::SQLite3 PostgreSQL::PostgreSQL mariadb
                                           PUBLIC nebis_checker nebis_order_servers)
 target_include_directories(nebis_torture_stage PRIVATE ${NEBIS_PRIVATE_INCLUDES})
 target_link_libraries(nebis_torture_stage PRIVATE Nebis::http_client)

@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
-#include <clocale>
 #include <cmath>
 #include <cstdio>
 #include <cstdlib>
@@ -80,16 +79,6 @@ bool read_real(std::string_view text, T& value) {
     return std::isnan(value);
 }
 
-#ifdef __GLIBCXX__
-/// std::from_chars of libstdc++ 12 reports a subnormal long double as out of range.
-bool read_subnormal(std::string_view text, long double& value) {
-    static const locale_t c_locale = newlocale(LC_ALL_MASK, "C", nullptr);
-    const std::string terminated(text);
-    value = strtold_l(terminated.c_str(), nullptr, c_locale);
-    return std::fpclassify(value) == FP_SUBNORMAL && text_of(value) == text;
-}
-#endif
-
 }  // namespace
 
 std::string number_text(long long value) { return text_of(value); }
@@ -104,9 +93,7 @@ bool read_number(std::string_view text, double& value) { return read_real(text, 
 // libc++ cannot convert a long double exactly. It is used only for the portable library, which has no C++ API.
 #ifdef __GLIBCXX__
 std::string number_text(long double value) { return real_text(value); }
-bool read_number(std::string_view text, long double& value) {
-    return read_real(text, value) || read_subnormal(text, value);
-}
+bool read_number(std::string_view text, long double& value) { return read_real(text, value); }
 #endif
 
 #ifdef __SIZEOF_INT128__

@@ -102,7 +102,7 @@ class Installed(WithPrefix):
         self.shell(f"{compiler} -DNEBIS_NO_BOOST_CHECK")
 
     def test_a_project_with_an_old_minimum_finds_the_package(self):
-        self.write("CMakeLists.txt", f"cmake_minimum_required(VERSION 3.2)\nproject(old CXX)\n{FIND_PACKAGE}")
+        self.write("CMakeLists.txt", f"cmake_minimum_required(VERSION 3.5)\nproject(old CXX)\n{FIND_PACKAGE}")
         self.shell(f"cmake -S . -B out -DCMAKE_PREFIX_PATH='{self.prefix}'")
 
     def test_cmake_package(self):

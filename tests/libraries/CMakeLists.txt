@@ -4,7 +4,6 @@ endif()
 
 nebis_test(library_values_test SOURCES values_test.cpp LINK Nebis::memory gRPC::grpc++ protobuf::libprotobuf absl::statusor
            LABELS integration TOGETHER)
-set_target_properties(library_values_test PROPERTIES CXX_STANDARD 23)  # for std::expected
 
 nebis_trixie_library(newer_httplib_and_pqxx cpp-httplib pqxx)
 target_compile_options(newer_httplib_and_pqxx INTERFACE ${httplib_CFLAGS_OTHER})

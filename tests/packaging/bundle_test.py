@@ -72,7 +72,7 @@ class Bundle(unittest.TestCase):
         self.assertEqual(listed | {"files.txt"}, {file.name for file in self.folder.iterdir()})
         self.assertIn("caching_sha2_password.so", listed)
         licences = (self.folder / "LICENSES.txt").read_text()
-        for text in "==== openssl=", "==== mariadb=", "GNU LESSER GENERAL PUBLIC LICENSE":
+        for text in "==== openssl=", "==== mariadb=", "GNU LESSER GENERAL PUBLIC LICENSE", "GCC RUNTIME LIBRARY":
             self.assertIn(text, licences)
 
     def test_accepts_a_library_without_a_package_only_for_local_use(self):

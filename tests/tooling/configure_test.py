@@ -48,12 +48,12 @@ class Configure(unittest.TestCase):
         self.assertEqual(self.commands(), before)
 
     def test_the_warnings_of_another_compiler_are_no_errors(self) -> None:
-        self.configure("test-rest", options=["-DCMAKE_CXX_COMPILER=clang++-14"])
+        self.configure("test-rest", options=["-DCMAKE_CXX_COMPILER=clang++-22"])
         self.assertNotIn("-Werror", self.commands()["gateway/gateway.cpp"])
 
     def test_cxx_replaces_the_compiler_of_a_preset(self):
-        for target, cxx, expected in (("run", "", "clang++"), ("run", "g++", "g++"), ("install", "", "g++"),
-                                      ("install", "clang++", "clang++")):
+        for target, cxx, expected in (("run", "", "clang++-22"), ("run", "g++", "g++"), ("install", "", "g++"),
+                                      ("install", "clang++-22", "clang++-22")):
             self.configure(target, options=["--fresh"], cxx=cxx)
             self.assertIn(f"/{expected} ", self.commands()["gateway/gateway.cpp"], (target, cxx))
 

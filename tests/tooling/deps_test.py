@@ -15,7 +15,8 @@ HERE = Path(__file__).resolve().parent
 SOURCE = HERE.parents[1]
 MOCKED = ("apt-get", "apt-cache", "dpkg-query", "dpkg-deb", "sudo", "update-rc.d", "invoke-rc.d", "systemctl",
           "pg_ctlcluster")
-NODE = {"nodejs", "node-registry-auth-token", "curl", "ca-certificates"}
+TOOLCHAIN = {"g++": "16.2.0", "cmake": "cmake version 4.4.4", "node": "v26.1.0", "python3": "Python 3.15.1",
+             "javac": "javac 25", "mvn": "Apache Maven 3.10.3", "go": "go version go1.27.5 linux/amd64"}
 
 
 class Deps(unittest.TestCase):
@@ -29,6 +30,8 @@ class Deps(unittest.TestCase):
         mock.chmod(0o755)
         for name in MOCKED:
             (self.root / "bin" / name).symlink_to(mock)
+        for name, version in TOOLCHAIN.items():
+            self.program(name, version)
         state = {"installed": installed, "upgraded": upgraded, "install_fails": install_fails, "boosts": boosts,
                  "postgres": postgres}
         (self.root / "lists").touch()
@@ -60,29 +63,30 @@ class Deps(unittest.TestCase):
         return sorted(path.name for pattern in patterns for path in self.root.glob(pattern))
 
     def test_run_and_install_get_only_libraries_and_build_tools(self):
-        for group, quick in (("run", {"clang", "ccache"}), ("install", set())):
+        for group, quick in (("run", {"clang-22", "ccache"}), ("install", set())):
             self.machine()
             self.deps(group)
             self.assertLessEqual({"zlib1g-dev", "libboost-json1.81-dev", "libsqlite3-dev"}, self.installed())
             self.assertEqual({name for name in self.installed() if not name.endswith("-dev")},
-                             {"g++", "cmake", "ninja-build", "make", *NODE, *quick})
+                             {"ninja-build", "make", *quick})
             self.assertEqual("libgtest-dev" in self.installed(), group == "install")
 
-    def test_a_node_from_elsewhere_is_kept_if_it_is_new_enough(self):
-        for version, packages in (("v22.1.0", set()), ("v16.20.2", NODE)):
-            self.machine()
-            for folder in (self.root / "bin", Path(f"{self.root}{self.root}/bin")):  # on PATH; on the mock machine
-                folder.mkdir(parents=True, exist_ok=True)
-                for name in ("node", "npm"):
-                    (folder / name).write_text(f"#!/bin/sh\necho {version}\n")
-                    (folder / name).chmod(0o755)
-            self.deps("run")
-            self.assertEqual(self.installed() & {*NODE, "npm"}, packages)
+    def test_one_error_names_the_old_tools_of_a_group_and_nothing_is_installed(self):
+        self.machine()
+        self.program("node", "v22.1.0")
+        self.program("mvn", "Apache Maven 3.9.16")
+        self.program("javac")
+        node = "node 26 or newer (found: 22.1.0)"
+        for group, expected in (("run", [node]), ("spring", [node, "javac 25 or newer (found: none)",
+                                                             "mvn 3.10 or newer (found: 3.9.16)"])):
+            self.assertEqual(re.findall(r"^    (.+)", self.deps(group, exits=1), re.M), expected)
+        self.assertEqual(self.installed(), set())
 
     def test_a_compiler_of_the_user_needs_no_clang(self):
         self.machine()
-        self.deps("test", CXX="g++")
-        self.assertNotIn("clang", self.installed())
+        self.program("g++", "12.2.0")
+        self.deps("test", CXX="g++-16")
+        self.assertNotIn("clang-22", self.installed())
 
     def test_make_targets_ask_for_their_own_group(self):
         environment = {"PATH": os.environ["PATH"]}
@@ -103,7 +107,7 @@ class Deps(unittest.TestCase):
         self.deps("test")
         self.assertLessEqual({"postgresql-15", "mariadb-server", "redis-server", "libgmock-dev", "libhiredis-dev"},
                              self.installed())
-        unwanted = re.compile("jdk|java|maven|rabbitmq|kafka|amqp|golang|chromium|clang-|npm|grpc|protobuf|coap|"
+        unwanted = re.compile("jdk|java|maven|rabbitmq|kafka|amqp|golang|chromium|clang-[a-z]|npm|grpc|protobuf|coap|"
                               "nginx|etcd")
         self.assertEqual(list(filter(unwanted.search, self.installed())), [])
 
@@ -116,7 +120,7 @@ class Deps(unittest.TestCase):
     def test_the_test_all_group_installs_servers_and_leaves_none_enabled_or_running(self):
         self.machine()
         self.deps("test-all")
-        self.assertLessEqual({"mariadb-server", "pgbouncer", "clang-14", "shellcheck"}, self.installed())
+        self.assertLessEqual({"mariadb-server", "pgbouncer", "clang-22", "shellcheck"}, self.installed())
         self.assertEqual(self.active_services(), [])
         self.assertEqual((self.root / "etc/postgresql/15/main/start.conf").read_text(), "# a comment\nmanual\n")
         self.assertFalse((self.root / "usr/sbin/policy-rc.d").exists())
@@ -198,10 +202,10 @@ class Deps(unittest.TestCase):
         self.assertIn("manual", (self.root / "etc/postgresql/17/main/start.conf").read_text())
 
     def test_installed_versions_are_used_if_they_are_new_enough(self):
-        self.machine("libboost1.88-dev", "postgresql-16", "openjdk-25-jdk-headless", boosts=("1.83", "1.88"))
+        self.machine("libboost1.88-dev", "postgresql-16", boosts=("1.83", "1.88"))
         self.deps("scenes")
         self.assertEqual({name for name in self.installed() if re.search("boost|postgres|jdk", name)},
-                         {"libboost1.88-dev", "libboost-json1.88-dev", "postgresql-16", "openjdk-25-jdk-headless"})
+                         {"libboost1.88-dev", "libboost-json1.88-dev", "postgresql-16"})
 
     def test_macos_is_sent_to_a_container(self):
         self.machine()
@@ -226,13 +230,13 @@ class Deps(unittest.TestCase):
         self.machine()
         programs = self.root / "bin"
         (programs / "apt-get").unlink()
-        for name in ("bash", "dirname", "uname", "g++"):
+        for name in ("bash", "dirname", "uname", "sort"):
             (programs / name).symlink_to(shutil.which(name))
-        self.assertIn("first: cmake ninja.", self.deps("run", exits=1, PATH=programs))
-        self.program("ninja")
-        self.program("cmake", "cmake version 3.22.1")
-        self.assertRegex(self.deps("run", exits=1, PATH=programs), "(?s)CMake 3.25.*docker run")
-        self.program("cmake", "cmake version 4.0.1")
+        (programs / "node").unlink()
+        self.program("cmake", "cmake version 3.25.1")
+        self.assertRegex(self.deps("run", exits=1, PATH=programs), r"PATH:\s+cmake 4.4 .*\s+ninja 1 .*\sInstall")
+        self.program("ninja", "1.11.1")
+        self.program("cmake", "cmake version 4.10.0")
         self.assertEqual(self.deps("run", PATH=programs), "")
 
     def test_an_unknown_group_is_refused(self):

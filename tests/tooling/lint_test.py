@@ -40,7 +40,7 @@ class Lint(unittest.TestCase):
     def test_clang_tidy_checks_new_files_even_in_a_batch_with_exempt_ones(self):
         self.repository({
             "CMakePresets.json": PRESETS,
-            "CMakeLists.txt": "cmake_minimum_required(VERSION 3.25)\nproject(Small CXX)\n"
+            "CMakeLists.txt": "cmake_minimum_required(VERSION 4.4)\nproject(Small CXX)\n"
                               "add_custom_target(generated_sources)\n"
                               "add_library(small tests/old_test.cpp tests/new_test.cpp tests/good_test.cpp)\n",
             "tests/old.hpp": "#pragma once\n" + faulty_cpp("a"),

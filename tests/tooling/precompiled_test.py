@@ -13,7 +13,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 HEADERS = re.findall(r"<([a-z_/.]+)>", (ROOT / "cmake/precompiled/CMakeLists.txt").read_text())
-PROJECT = """cmake_minimum_required(VERSION 3.25)
+PROJECT = """cmake_minimum_required(VERSION 4.4)
 project(Nebis CXX)
 include(cmake/NebisBuild.cmake)
 foreach(library IN ITEMS Boost::json GTest::gmock GTest::gtest)

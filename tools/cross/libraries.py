@@ -89,7 +89,7 @@ def build_boost(target: Target) -> Path:
     def build(prefix: Path) -> None:
         (prefix / "include").mkdir()
         (prefix / "include/boost").symlink_to(headers)  # the rest of /usr/include is for this machine only
-        archive(tools, "boost_json", [headers / "json/src.hpp"], ("-std=c++20",), prefix)
+        archive(tools, "boost_json", [headers / "json/src.hpp"], ("-std=c++23",), prefix)
 
     return cached(f"{target.name}/boost-{fingerprint(tools.name, headers, (headers / 'version.hpp').read_text())}",
                   f"{target.name}: building Boost.JSON", build)

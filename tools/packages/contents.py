@@ -32,7 +32,8 @@ def installed(*arguments: str) -> set[Component]:
 
 def in_bundle(folder: Path) -> set[Component]:
     text = (folder / "LICENSES.txt").read_text("utf-8")
-    return {Component("deb", *found) for found in re.findall(r"^==== (\S+)=(\S+)$", text, re.MULTILINE)}
+    return {Component("deb" if separator == "=" else "generic", name, version)
+            for name, separator, version in re.findall(r"^==== (\S+)([= ])(\S+)$", text, re.MULTILINE)}
 
 
 def in_dashboard(licences: Path) -> set[Component]:

@@ -7,5 +7,5 @@ nebis_driver(store_sqlite EXPORT sqlite REGISTERS sqlite::add_to
     SOURCES atomic.cpp change_watch.cpp connection.cpp errors.cpp file.cpp schema/key_check.cpp schema/migrations.cpp rows.cpp schema/schema.cpp session.cpp stall_history.cpp store.cpp schema/adopt_table.cpp writer_queue.cpp
             "${CMAKE_CURRENT_BINARY_DIR}/schema_text.cpp" checkpointer.cpp
             maintenance.cpp statements.cpp admin.cpp backup.cpp schema/admin_schema.cpp
-    LINK SQLite::SQLite3
+    LINK SQLite3::SQLite3
     PACKAGES "SQLite3")

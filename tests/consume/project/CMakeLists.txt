@@ -1,5 +1,5 @@
 # A stranger's project. With NEBIS_SOURCE it takes Nebis as a subdirectory. Otherwise it finds the installed one.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(consumer LANGUAGES CXX)
 
 set(NEBIS_SOURCE "" CACHE PATH "Nebis' sources, for add_subdirectory")

@@ -102,8 +102,7 @@ TEST_F(RedisStoreFailover, fault_24_with_wait_replicas_no_answer_is_lost_and_no_
     });
     for (const auto& [key, body] : answers) {
         Answer answer;
-        const std::string& asked = key;  // clang 14 captures no structured bindings
-        EXPECT_TRUE(eventually([&] { return is_final(answer = fresh.run(asked, never)); })) << key;
+        EXPECT_TRUE(eventually([&] { return is_final(answer = fresh.run(key, never)); })) << key;
         EXPECT_EQ(answer.outcome, Outcome::replayed) << key;
         EXPECT_EQ(answer.response.body, body);
     }

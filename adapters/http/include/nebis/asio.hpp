@@ -19,9 +19,6 @@
 #include <utility>
 
 /// Calls wrapped functions from Asio programs, with any completion token or from coroutines.
-///
-/// With g++ 12, never construct an aggregate in the same expression as `co_await`, as in `co_await call(pay, on, Pay{7,
-/// 3})`: the compiler destroys it twice. Store it in a variable first.
 namespace nebis {
 
 /// Runs handlers on an Asio executor. Use a `thread_pool` for handlers that block. It must outlive the calls that use
