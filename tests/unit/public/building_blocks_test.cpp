@@ -164,10 +164,11 @@ TEST_F(BuildingBlocks, a_request_whose_body_was_not_passed_on_does_not_run) {
 }
 
 TEST_F(BuildingBlocks, beast_reads_the_settings_and_takes_a_handler_that_ends_later) {
+    const Response busy{409, {{"Retry-After", "1"}}, {}};
+    const Response created{201, {{"X-Order-Id", "7"}}, {}};
     const http::beast::Protected route(engine_, policy_,
                                        Handler::later([&](const Request&, Execution, const Completion& done) {
-                                           done.answer(++runs_ == 1 ? Response{409, {{"Retry-After", "1"}}, {}}
-                                                                    : Response{201, {{"X-Order-Id", "7"}}, {}});
+                                           done.answer(++runs_ == 1 ? busy : created);
                                        }));
     const auto send = [&](const Request& request) {
         return route.async_answer(request, inline_executor(), boost::asio::use_future).get();

@@ -119,9 +119,8 @@ inline const std::string& plugin_name = Plugin::classTypeName();
 template <bool MayEndLater, class Fn>
 auto protect_with_plugin(const Policy& policy, Fn handler) {
     const Endpoint::Options options = options_for<MayEndLater>(handler);
-    const PluginRoute& route =
-        add_route({[policy] { return policy; }, options.kind, options.runner, options.runner_blocks});
-    return bind_to(route, std::move(handler), typename ShapeOf<Fn>::Parameters());
+    PluginRoute route{[policy] { return policy; }, options.kind, options.runner, options.runner_blocks};
+    return bind_to(add_route(std::move(route)), std::move(handler), typename ShapeOf<Fn>::Parameters());
 }
 
 }  // namespace detail
