@@ -10,7 +10,7 @@ from pathlib import Path
 from .steps import BuildError, cached, fingerprint, run
 from .targets import GLIBC
 
-ARM_PACKAGES = ("libc6", "libgcc-s1", "libstdc++6", "zlib1g", "musl", "openjdk-17-jre-headless")
+ARM_PACKAGES = ("libc6", "libgcc-s1", "libstdc++6", "zlib1g", "musl", "openjdk-25-jre-headless")
 
 
 @dataclass
@@ -38,7 +38,7 @@ def unpack_arm(root: Path) -> None:
         work = Path(name)
         (work / "lists/partial").mkdir(parents=True)
         (work / "sources.list").write_text(
-            f"deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] {mirrors[0]} bookworm main\n")
+            f"deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] {mirrors[0]} trixie main\n")
         apt = ["apt-get", "-qq", f"-oDir::Etc::SourceList={work}/sources.list", "-oDir::Etc::SourceParts=-",
                f"-oDir::State::Lists={work}/lists", f"-oDir::Cache={work}", "-oDir::State::status=/dev/null",
                "-oAPT::Architecture=arm64", "-oAPT::Architectures=arm64", f"-oAPT::Sandbox::User={getpass.getuser()}"]
@@ -46,6 +46,7 @@ def unpack_arm(root: Path) -> None:
         run([*apt, "download", *ARM_PACKAGES], work)
         for package in work.glob("*.deb"):
             run(["dpkg-deb", "--extract", package, root])
+    (root / "lib").symlink_to("usr/lib")
     for link in [path for path in root.rglob("*") if path.is_symlink() and path.readlink().is_absolute()]:
         target = root / link.readlink().relative_to("/")
         link.unlink()
@@ -56,7 +57,7 @@ def arm(with_java: bool) -> Runtime:
     root = cached(f"run/arm64-{fingerprint(ARM_PACKAGES)}", "Unpacking Debian's ARM packages", unpack_arm)
     # QEMU's default processor has pointer authentication and SVE, which are slow to emulate.
     qemu: list[str | Path] = ["qemu-aarch64", "-cpu", "cortex-a72", "-L", root]
-    return Runtime(qemu, [*qemu, root / "usr/lib/jvm/java-17-openjdk-arm64/bin/java"] if with_java else None)
+    return Runtime(qemu, [*qemu, root / "usr/lib/jvm/java-25-openjdk-arm64/bin/java"] if with_java else None)
 
 
 def windows() -> Runtime:
@@ -65,12 +66,12 @@ def windows() -> Runtime:
                 "/usr/lib/wine/wine64"]
 
     launcher = wine(cached("run/wine", "Setting up Wine", lambda prefix: run([*wine(prefix), "wineboot", "--init"])))
-    return Runtime(launcher, [*launcher, conda("win-64", "openjdk=17") / "Library/lib/jvm/bin/java.exe"])
+    return Runtime(launcher, [*launcher, conda("win-64", "openjdk=25") / "Library/lib/jvm/bin/java.exe"])
 
 
 def old_glibc() -> Runtime:
     """The oldest glibc that the portable library supports. The full library does not load on it."""
-    root = conda("linux-64", f"sysroot_linux-64={GLIBC}", "openjdk=17")
+    root = conda("linux-64", f"sysroot_linux-64={GLIBC}", "openjdk=25")
     libraries = root / "x86_64-conda-linux-gnu/sysroot/lib64"
     loader = libraries / "ld-linux-x86-64.so.2"
     # The JVM finds its files through /proc/self/exe, so it cannot be an argument of the loader.

@@ -8,7 +8,7 @@ import socket
 from collections.abc import Callable, Sequence
 
 from .base import HOST, Failure, Server, free_port, need
-from .maven import jars
+from .maven import jars, java_tool
 
 
 class Broker(Server):
@@ -81,7 +81,7 @@ class Kafka(Broker):
 
     def __init__(self, name: str, base: str, quick: bool, node: int = 1, mutual_ports: Sequence[int] = ()) -> None:
         """The nodes of a cluster get the same `mutual_ports`, one for each node."""
-        java = need("java", "default-jre-headless")
+        java = java_tool("java")
         classes = jars("kafka") + "/*"
         super().__init__(name, base, quick)
         self.java = [java, "-Xmx384m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData",
@@ -135,7 +135,7 @@ class CappedKafka(Kafka):
     def __init__(self, name: str, base: str, quick: bool) -> None:
         super().__init__(name, base, quick)
         policy = pathlib.Path(__file__).resolve().parent / "kafka_policy/SizeCap.java"
-        self.tool([need("javac", "default-jdk-headless"), "-proc:none", *self.java[-2:], "-d", ".", str(policy)])
+        self.tool([java_tool("javac"), "-proc:none", *self.java[-2:], "-d", ".", str(policy)])
         self.java[-1] += f":{self.dir}"
 
     def command(self) -> list[str]:

@@ -9,10 +9,16 @@ import subprocess
 import tempfile
 import xml.sax.saxutils
 
-from .base import Failure, need
+from .base import Failure
 
 PINS = pathlib.Path(__file__).resolve().parent / "jars"
 COPY = "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies"
+
+
+def java_tool(program: str) -> str:
+    if path := shutil.which(program):
+        return path
+    raise Failure(f"{program} is missing; install JDK 25 and Maven 3.10, or newer versions", 3)
 
 
 def jars(name: str) -> str:
@@ -39,7 +45,7 @@ def jars(name: str) -> str:
 
 def fetch(name: str, work: pathlib.Path) -> pathlib.Path:
     shutil.copy(PINS / f"{name}.xml", work / "pom.xml")
-    command = [need("mvn", "maven"), "-B", "-q", COPY, "-DoutputDirectory=lib", "-DincludeScope=runtime"]
+    command = [java_tool("mvn"), "-B", "-q", COPY, "-DoutputDirectory=lib", "-DincludeScope=runtime"]
     if mirror := os.environ.get("NEBIS_MAVEN_URL"):
         (work / "settings.xml").write_text(
             "<settings><mirrors><mirror><id>nebis</id><mirrorOf>*</mirrorOf>"

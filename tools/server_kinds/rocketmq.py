@@ -8,7 +8,7 @@ import socket
 
 from .base import HOST, free_port, need
 from .brokers import Broker
-from .maven import jars
+from .maven import jars, java_tool
 
 LAUNCHER = pathlib.Path(__file__).resolve().parent / "rocketmq_launcher"
 AUTH = "org.apache.rocketmq.auth"
@@ -21,7 +21,7 @@ class RocketMq(Broker):
     start_seconds = 180
 
     def __init__(self, name: str, base: str, quick: bool) -> None:
-        java = need("java", "default-jdk-headless")
+        java = java_tool("java")
         classes = jars("rocketmq") + "/*"
         super().__init__(name, base, quick)
         names = free_port()
@@ -38,7 +38,7 @@ class RocketMq(Broker):
                      "-Drocketmq.broker.diskSpaceWarningLevelRatio=0.99",
                      "-Drocketmq.broker.diskSpaceCleanForciblyRatio=0.99",
                      f"-Drmq.logback.configurationFile={logging}", "-cp", f"{self.dir}:{classes}"]
-        self.tool([need("javac", "default-jdk-headless"), "-J-XX:TieredStopAtLevel=1", "-proc:none", "-cp", classes,
+        self.tool([java_tool("javac"), "-J-XX:TieredStopAtLevel=1", "-proc:none", "-cp", classes,
                    "-d", ".", str(LAUNCHER / "Launcher.java")])
         self.tool([need("gcc", "gcc"), "-shared", "-fPIC", "-o", "loopback.so", str(LAUNCHER / "loopback.c")])
         self.write("namesrv.conf", f"bindAddress={HOST}", f"listenPort={names}")

@@ -5,8 +5,8 @@ import http.client
 import pathlib
 from collections.abc import Callable
 
-from .base import HOST, Server, free_port, need
-from .maven import jars
+from .base import HOST, Server, free_port
+from .maven import jars, java_tool
 
 LAUNCHERS = pathlib.Path(__file__).resolve().parent / "search_launcher"
 
@@ -26,7 +26,7 @@ class OpenSearch(Server):
         for source in sources:
             text = (LAUNCHERS / source).read_text()
             (folder / source).write_text(text.replace("org.opensearch", f"org.{self.product}"))
-        self.tool([need("javac", "default-jdk-headless"), "-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC",
+        self.tool([java_tool("javac"), "-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC",
                    "-proc:none", "-cp", self.classes, *sources])
 
     def command(self) -> list[str]:
@@ -39,7 +39,7 @@ class OpenSearch(Server):
         else:
             settings["discovery.seed_hosts"] = ",".join(f"{HOST}:{node.transport_port}" for node in self.group)
             settings["cluster.initial_cluster_manager_nodes"] = ",".join(node.name for node in self.group)
-        return [need("java", "default-jdk-headless"), *self.jvm_options, "-XX:+UseSerialGC", "-XX:-UsePerfData",
+        return [java_tool("java"), *self.jvm_options, "-XX:+UseSerialGC", "-XX:-UsePerfData",
                 "-XX:MetaspaceSize=128m", "-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote",
                 f"-Djava.io.tmpdir={self.dir}", "-Dlog4j2.disable.jmx=true", "-cp", f"{self.dir}:{self.classes}",
                 self.main, *(f"{key}={value}" for key, value in settings.items())]

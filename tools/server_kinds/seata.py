@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 from . import mariadb, postgres
 from .base import HOST, Server, need
-from .maven import jars
+from .maven import jars, java_tool
 
 HERE = pathlib.Path(__file__).resolve().parent
 WITNESS = HERE.parents[1] / "drivers" / "coordinators" / "seata" / "witness.sql"
@@ -18,10 +18,10 @@ class JavaServer(Server):
     start_seconds = 240
 
     def __init__(self, name: str, base: str, quick: bool, libraries: str, main: str) -> None:
-        self.java, self.main = need("java", "default-jdk-headless"), main
+        self.java, self.main = java_tool("java"), main
         self.classes = jars(libraries) + "/*"
         super().__init__(name, base, quick)
-        self.tool([need("javac", "default-jdk-headless"), "-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC",
+        self.tool([java_tool("javac"), "-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC",
                    "-proc:none", "-cp", self.classes, "-d", ".", str(HERE / "seata_launcher" / f"{main}.java")])
 
     def java_command(self, settings: dict[str, object]) -> list[str]:

@@ -3,7 +3,8 @@
 import os
 import socket
 
-from .base import Failure, HOST, Server, free_port, need
+from .base import Failure, HOST, Server, free_port
+from .maven import java_tool
 
 
 class Zookeeper(Server):
@@ -12,7 +13,7 @@ class Zookeeper(Server):
     CLASSES = ("/usr/share/java/zookeeper.jar", "/usr/share/java/slf4j-simple.jar")  # the latter logs to stderr
 
     def __init__(self, *arguments):
-        self.program = need("java", "default-jre-headless")
+        self.program = java_tool("java")
         for path in self.CLASSES:
             if not os.path.exists(path):
                 raise Failure(f"{path} is missing: package libzookeeper-java; `make deps` installs it", 3)
