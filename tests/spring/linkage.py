@@ -65,15 +65,14 @@ def parse(content: bytes) -> ClassFile:
                      [(*texts(entry[1]), *texts(entry[2])) for entry in pool if entry[0] in MEMBER_TAGS])
 
 
-def libraries(boot_version: str, folder: Path, rocketmq_version: str | None = None) -> list[str]:
+def libraries(boot_version: str, folder: Path, rocketmq_version: str) -> list[str]:
     """Returns the jars of the starter's dependencies, in the versions that this Boot selects. It has no RocketMQ."""
     declared = re.findall(r"<dependency>.*?</dependency>", (ROOT / "bindings/java/starter/pom.xml").read_text(), re.S)
     dependencies = "".join(one for one in declared if "<scope>test</scope>" not in one)
     properties = dict(re.findall(r"<([\w.-]+\.version)>([^<]+)<", (ROOT / "bindings/java/pom.xml").read_text()))
     dependencies = re.sub(r"\$\{([^}]+)}", lambda name: properties.get(name[1], name[0]), dependencies)
-    if rocketmq_version:
-        dependencies = re.sub(r"(rocketmq-spring-boot</artifactId>\s*<version>)[^<]+", rf"\g<1>{rocketmq_version}",
-                              dependencies)
+    dependencies = re.sub(r"(rocketmq-spring-boot</artifactId>\s*<version>)[^<]+", rf"\g<1>{rocketmq_version}",
+                          dependencies)
     (folder / "pom.xml").write_text(f"""<project><modelVersion>4.0.0</modelVersion>
         <parent><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-parent</artifactId>
           <version>{boot_version}</version><relativePath/></parent>
@@ -91,10 +90,11 @@ def listener_fields(starter: Path, boot_version: str, rocketmq_version: str, fol
     return subprocess.check_output(["java", "-cp", path, "io.nebis.spring.listener.FieldCheck"], text=True).split()
 
 
-def missing_references(own_jars: list[Path], boot_version: str, folder: Path) -> set[str]:
+def missing_references(own_jars: list[Path], boot_version: str, rocketmq_version: str, folder: Path) -> set[str]:
     """Returns names such as `HandlerMethod` and `HandlerMethod.getBean`."""
     with contextlib.ExitStack() as stack:
-        jars = [stack.enter_context(zipfile.ZipFile(path)) for path in [*libraries(boot_version, folder), *own_jars]]
+        jars = [stack.enter_context(zipfile.ZipFile(path))
+                for path in [*libraries(boot_version, folder, rocketmq_version), *own_jars]]
         homes = {name.removesuffix(".class"): jar for jar in jars for name in jar.namelist() if name.endswith(".class")}
         load = functools.cache(lambda name: parse(homes[name].read(name + ".class")))
 

@@ -88,8 +88,10 @@ final class RocketMqSubscription extends Subscription {
     }
 
     @Override
+    @SuppressWarnings("deprecation") // RocketMQ 5.0 has isPause only in the implementation
     public boolean isRunning() {
-        return container.isRunning() && !isStopping() && !container.getConsumer().isPause();
+        return container.isRunning() && !isStopping()
+                && !container.getConsumer().getDefaultMQPushConsumerImpl().isPause();
     }
 
     @Override
