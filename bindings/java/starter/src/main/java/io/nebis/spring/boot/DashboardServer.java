@@ -114,6 +114,8 @@ final class DashboardServer implements AutoCloseable {
             exchange.sendResponseHeaders(response.status(), hasBody ? response.body().length : -1);
             if (hasBody) {
                 exchange.getResponseBody().write(response.body());
+                // Closing the exchange waits for the rest of a refused body before it flushes.
+                exchange.getResponseBody().flush();
             }
         }
     }
