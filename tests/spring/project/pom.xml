@@ -57,17 +57,46 @@
     </profile>
     <profile>
       <id>sharding</id>
+      <properties>
+        <shardingsphere.version>5.5.3</shardingsphere.version>
+        <!-- Spring Boot 3.5 would select a version that is too old for ShardingSphere. -->
+        <commons-lang3.version>3.22.0</commons-lang3.version>
+      </properties>
       <dependencies>
         <dependency>
           <groupId>org.apache.shardingsphere</groupId>
           <artifactId>shardingsphere-jdbc</artifactId>
-          <version>5.5.2</version>
-          <exclusions>
-            <exclusion>
-              <groupId>org.apache.shardingsphere</groupId>
-              <artifactId>shardingsphere-test-util</artifactId>
-            </exclusion>
-          </exclusions>
+          <version>${shardingsphere.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>org.apache.shardingsphere</groupId>
+          <artifactId>shardingsphere-jdbc-dialect-postgresql</artifactId>
+          <version>${shardingsphere.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>org.apache.shardingsphere</groupId>
+          <artifactId>shardingsphere-sharding-core</artifactId>
+          <version>${shardingsphere.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>org.apache.shardingsphere</groupId>
+          <artifactId>shardingsphere-authority-simple</artifactId>
+          <version>${shardingsphere.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>org.apache.shardingsphere</groupId>
+          <artifactId>shardingsphere-infra-url-classpath</artifactId>
+          <version>${shardingsphere.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>org.apache.shardingsphere</groupId>
+          <artifactId>shardingsphere-infra-data-source-pool-hikari</artifactId>
+          <version>${shardingsphere.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>org.apache.shardingsphere</groupId>
+          <artifactId>shardingsphere-standalone-mode-repository-memory</artifactId>
+          <version>${shardingsphere.version}</version>
         </dependency>
       </dependencies>
     </profile>
