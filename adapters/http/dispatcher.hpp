@@ -58,4 +58,7 @@ private:
 /// Returns `options.presentation` if it is set, and otherwise builds one from the configuration.
 Presentation presentation_from(const Engine& engine, const ServerOptions& options);
 
+/// Makes a 500 an unknown outcome if the operation asks a resolver, because it may come before or after the effect.
+Presentation for_operation(Presentation presentation, const Operation& operation);
+
 }  // namespace nebis::http

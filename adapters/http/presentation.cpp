@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Apart from the dispatcher, because the C API needs it without a server.
+#include "base/rules/route_rules.hpp"
 #include "dispatcher.hpp"
 #include "headers.hpp"
 #include "problems.hpp"
@@ -24,6 +25,16 @@ Presentation presentation_of(const Engine& engine) {
         if (!cors || !is_cors_header(name)) presentation.replay_headers.emplace_back(name);
     presentation.in_progress_status = std::stoi(engine.setting("http.in-progress-status"));
     presentation.mismatch_status = std::stoi(engine.setting("http.mismatch-status"));
+    return presentation;
+}
+
+Presentation for_operation(Presentation presentation, const Operation& operation) {
+    if (!base::asks_resolver(operation)) return presentation;
+    presentation.certainty = [usual = std::move(presentation.certainty)](const Reply& reply) {
+        const Certainty certainty = usual ? usual(reply) : certainty_with_retry_after(reply);
+        const bool is_in_doubt = reply.status == 500 && certainty == Certainty::done && !stated_outcome(reply.headers);
+        return is_in_doubt ? Certainty::unknown : certainty;
+    };
     return presentation;
 }
 

@@ -3,6 +3,7 @@
 #include "base/exception_info.hpp"
 #include "base/rules/repeat_rules.hpp"
 #include "base/rules/route_rules.hpp"
+#include "dispatcher.hpp"
 #include "headers.hpp"
 #include "keyless_repeats.hpp"
 #include "nebis/http_route.hpp"
@@ -53,17 +54,6 @@ Route::Parts register_route(const Engine& engine, Policy policy, std::shared_ptr
             .requires_body = true,
             .checks_keyless_repeats = !policy.on_finished,
             .has_steps = !policy.steps.empty()};
-}
-
-/// A 500 may come before or after the effect, and a resolver can tell which.
-Presentation for_operation(Presentation presentation, const Operation& operation) {
-    if (!base::asks_resolver(operation)) return presentation;
-    presentation.certainty = [usual = std::move(presentation.certainty)](const Reply& reply) {
-        const Certainty certainty = usual ? usual(reply) : certainty_with_retry_after(reply);
-        const bool is_in_doubt = reply.status == 500 && certainty == Certainty::done && !stated_outcome(reply.headers);
-        return is_in_doubt ? Certainty::unknown : certainty;
-    };
-    return presentation;
 }
 
 bool has_lost_its_body(const Request& request) {

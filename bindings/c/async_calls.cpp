@@ -84,6 +84,7 @@ nebis_status nebis_begin_async(nebis_operation* operation, const nebis_request* 
         if (operation->own_coordinator || operation->runner) return api::refuse_own_transaction(*operation);
         std::unique_ptr<nebis_call, void (*)(nebis_call*)> owned(new nebis_call, nebis_free_call);
         owned->open = operation->open;
+        owned->presentation = operation->presentation;
         owned->context = context;
         const auto queued = std::make_shared<api::QueuedCall>(owned.get(), queue->calls);
         owned->async = queued;
@@ -109,7 +110,7 @@ nebis_status nebis_finish_async(nebis_call* call, const nebis_result* result) {
     return api::guarded([&] {
         nebis_result known{};
         if (const nebis_status status = api::read_input("nebis_finish_async", result, known)) return status;
-        api::HandlerResult ended = api::result_of(known, call->open->presentation, call->first_caller);
+        api::HandlerResult ended = api::result_of(known, call->presentation, call->first_caller);
         // The event loop's thread may free the call before `finish` returns.
         const auto open = call->open;
         const auto queued = call->async;

@@ -20,8 +20,9 @@ struct nebis_call {
     bool was_forked() const noexcept { return open->engine.core()->inherited(); }
 
     std::shared_ptr<nebis::c::OpenEngine> open;
-    std::shared_ptr<nebis::c::BlockingCall> blocking;  ///< for a blocking call
-    std::shared_ptr<nebis::c::QueuedCall> async;       ///< for a non-blocking call
+    std::shared_ptr<const nebis::http::Presentation> presentation;  ///< its operation's
+    std::shared_ptr<nebis::c::BlockingCall> blocking;               ///< for a blocking call
+    std::shared_ptr<nebis::c::QueuedCall> async;                    ///< for a non-blocking call
     std::optional<nebis::c::AtomicCall> atomic;
     void* context = nullptr;
     bool own_transaction = false;

@@ -34,6 +34,7 @@ std::exception_ptr unknown_outcome(const char* why) {
 OwnedCall begin_call(const nebis_operation& operation, Request request) {
     OwnedCall made(new nebis_call, nebis_free_call);
     made->open = operation.open;
+    made->presentation = operation.presentation;
     made->own_coordinator = operation.own_coordinator;
     made->own_transaction = operation.own_coordinator || operation.runner;
     made->has_steps = !operation.policy.steps.empty();
@@ -89,7 +90,7 @@ nebis_status nebis_finish(nebis_call* call, const nebis_result* result) {
     return api::guarded([&] {
         nebis_result known{};
         if (const nebis_status status = api::read_input("nebis_finish", result, known)) return status;
-        api::HandlerResult ended = api::result_of(known, call->open->presentation, call->first_caller);
+        api::HandlerResult ended = api::result_of(known, call->presentation, call->first_caller);
         return api::advance(*call, call->atomic ? call->atomic->finish(std::move(ended.response), ended.failure)
                                                 : call->blocking->finish(std::move(ended.response), ended.failure));
     });
@@ -126,7 +127,7 @@ nebis_status nebis_http_response(nebis_call* call, const nebis_response** respon
     return api::guarded([&] {
         if (call->http_view.shown.status == 0) {
             auto& exchange = call->first_caller.exchange;
-            if (!exchange) exchange.emplace(call->open->presentation);
+            if (!exchange) exchange.emplace(call->presentation);
             call->http = exchange->respond(call->engine_answer());
             call->http_view.show(call->http);
         }
@@ -215,7 +216,7 @@ nebis_status nebis_prepare(nebis_call* call, const nebis_result* result, const n
         nebis_result known{};
         if (const nebis_status status = api::read_input("nebis_prepare", result, known)) return status;
         if (known.certainty != NEBIS_DONE) return api::misuse("nebis_prepare: pass a failure to nebis_end_transaction");
-        api::HandlerResult ended = api::result_of(known, call->open->presentation, call->first_caller);
+        api::HandlerResult ended = api::result_of(known, call->presentation, call->first_caller);
         call->http_failure = ended.failure;
         if (ended.failure) return api::fail(NEBIS_ROLL_BACK, "the HTTP status is not final; roll the transaction back");
         if (call->has_steps)
@@ -245,11 +246,11 @@ nebis_status nebis_end_transaction(nebis_call* call, nebis_ending ending, const 
         }
         const bool has_value = failure && known.certainty == NEBIS_DONE && ending == NEBIS_ROLLED_BACK;
         if (call->has_steps && has_value && call->stage == api::CallStage::running && !call->http_failure) {
-            api::HandlerResult ended = api::result_of(known, call->open->presentation, call->first_caller);
+            api::HandlerResult ended = api::result_of(known, call->presentation, call->first_caller);
             return api::advance(*call, api::end_with_steps(*call, {ending, ended.failure}, std::move(ended.response)));
         }
         std::exception_ptr reason =
-            call->http_failure ? call->http_failure : api::failure_of(known, *call->open->presentation, ending);
+            call->http_failure ? call->http_failure : api::failure_of(known, *call->presentation, ending);
         if (!reason && ending != NEBIS_COMMITTED)
             reason = std::make_exception_ptr(nebis::NotExecuted("the transaction was rolled back"));
         return api::advance(*call, api::end_transaction(*call, {ending, reason}));

@@ -129,6 +129,8 @@ nebis_operation make_operation(const nebis_engine& handle, const std::string& na
                       "operation '" + name + "': `claim: inside` on SQLite is available only in C++", {},
                       "set claim: before"));
     }
+    made.presentation =
+        std::make_shared<const http::Presentation>(http::for_operation(*handle.open->presentation, made.operation));
     for (const config::Diagnostic& warning : warnings)
         engine.core()->context()->telemetry->log->write(
             {.level = telemetry::Level::warn, .message = "configuration", .operation = name, .detail = warning.text()});

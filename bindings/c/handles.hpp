@@ -72,6 +72,7 @@ struct nebis_operation {
     std::vector<std::string> settings;  ///< as the program gave them, sorted
     nebis::Policy policy;
     nebis::Operation operation;
+    std::shared_ptr<const nebis::http::Presentation> presentation;
     std::shared_ptr<nebis::TransactionRunner> runner;              ///< set in `atomic` mode
     std::shared_ptr<const nebis::driver::ClaimStatements> claims;  ///< set for `claim: inside`
     bool own_coordinator = false;

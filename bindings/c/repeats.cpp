@@ -41,6 +41,7 @@ OwnedCall replay_prepared(const nebis_operation& operation, const Request& reque
         return {nullptr, nebis_free_call};
     OwnedCall call(new nebis_call, nebis_free_call);
     call->open = operation.open;
+    call->presentation = operation.presentation;
     call->blocking = std::make_shared<BlockingCall>(nullptr);
     call->stage = BlockingCall::Stage::done;
     call->transaction_id = std::move(record->outcome_ref);

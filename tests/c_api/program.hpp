@@ -73,6 +73,12 @@ inline std::vector<std::string> header_names(const nebis_response& response) {
 
 inline bool runs(const Call& call) { return nebis_get_answer(call.get()) == nullptr; }
 
+inline const nebis_response& http_response(const Call& call) {
+    const nebis_response* response = nullptr;
+    must(nebis_http_response(call.get(), &response));
+    return *response;
+}
+
 inline const nebis_answer& answer(const Call& call) {
     if (runs(call)) throw std::runtime_error("the call has no answer");
     return *nebis_get_answer(call.get());

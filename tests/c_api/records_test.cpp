@@ -124,6 +124,22 @@ TEST(CResolver, decides_unknown_records_when_a_duplicate_arrives) {
     EXPECT_EQ(ledger.questions, 3);
 }
 
+TEST(CResolver, decides_whether_a_500_had_an_effect) {
+    Ledger ledger;
+    const Program program("budget-millis: 9000");
+    auto* const pay = ledger.add_to(program);
+    nebis_result failed = result("error");
+    failed.response.status = 500;
+    failed.flags = NEBIS_HTTP_RULES;
+    for (const char* key : {"paid", "lost"}) {
+        const Call call = begin(pay, key);
+        finish(call, failed);
+        EXPECT_EQ(http_response(call).status, 500);
+    }
+    EXPECT_EQ(text(answer(begin(pay, "paid")).response.body), "receipt");
+    EXPECT_TRUE(runs(begin(pay, "lost")));
+}
+
 TEST(CResolver, an_operation_keeps_its_resolver) {
     Ledger ledger, other;
     const Program program;

@@ -33,12 +33,6 @@ nebis_result login(int status, std::uint64_t flags, nebis_certainty certainty = 
     return made;
 }
 
-const nebis_response& http_response(const Call& call) {
-    const nebis_response* response = nullptr;
-    must(nebis_http_response(call.get(), &response));
-    return *response;
-}
-
 TEST(CCredentials, reach_the_first_caller_and_never_the_database) {
     const TemporaryFolder folder;
     const std::filesystem::path file = folder.file("shop.db");

@@ -265,8 +265,8 @@ typedef enum nebis_certainty {
 
 enum {
     /// With NEBIS_DONE: the response is an HTTP response, and the gateway's rules apply. `nebis_http_certainty` decides
-    /// what happens to the record. All headers but the unsafe ones are stored. `nebis_http_response` gives
-    /// the first caller the rest.
+    /// what happens to the record, except that a resolver is also asked about a 500. All headers but the unsafe ones
+    /// are stored. `nebis_http_response` gives the first caller the rest.
     NEBIS_HTTP_RULES = 1,
     /// `retryable-exceptions` does not free the key of this failure.
     NEBIS_IGNORE_RETRYABLE_LIST = 2,
