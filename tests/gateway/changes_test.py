@@ -185,11 +185,13 @@ class Routes(ChangeTest):
 
 
 class Unused(ChangeTest):
-    def test_removing_a_route_with_another_key_rule_draws_a_warning(self):
+    def test_removing_a_route_with_another_key_rule_is_refused_until_it_is_accepted(self):
         self.start(store="sqlite", routes={"pay": route("/orders"), "ship": route("/ship")})
         self.assert_fresh(self.post())
-        self.restart(store="sqlite", routes={"ship": route("/ship")})
-        self.assert_logged("now takes requests of the route 'pay'")
+        self.gateway.stop()
+        digest = self.refused_start(store="sqlite", routes={"ship": route("/ship")}).split("accept-key-rule: ")[1][:16]
+        self.start(store="sqlite", routes={"ship": route("/ship")}, top={"accept_key_rule": digest})
+        self.assert_fresh(self.post())
 
     def test_a_change_that_hides_no_record_needs_no_acceptance(self):
         self.start(store="sqlite")

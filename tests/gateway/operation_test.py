@@ -115,7 +115,7 @@ class Reloading(GatewayTest):
         self.start(routes={"orders": route()})
         gate = self.hold()
         connection = self.begin()
-        self.assertTrue(self.change(routes={"pay": route("/pay")}))
+        self.assertTrue(self.change(routes={"pay": route("/pay"), "default": {"protect": False}}))
         self.assertTrue(self.change(routes={"orders": route(wait_millis=77)}))
         self.assert_problem(self.post(), 409, "in-progress")
         gate.set()
@@ -239,6 +239,7 @@ class Observing(GatewayTest):
         self.get("/after")
         self.gateway.stop()
         self.assertEqual([json.loads(file.read_text())["path"] for file in (rotated, current)], ["/before", "/after"])
+        self.assertEqual([file.stat().st_mode & 0o777 for file in (rotated, current)], [0o600, 0o600])
 
     def test_access_log_that_cannot_be_written_stops_no_request(self):
         self.start(access_log="/dev/full")

@@ -20,8 +20,6 @@ struct Arrival {
     std::vector<Source> moved_from;  ///< operations of the same service that had some of the requests
     /// The same, but the earlier routes may have been those of another service.
     std::vector<std::string> maybe_moved_from;
-    /// It gets the requests of a route that the user has removed, so their records need not keep answering.
-    bool is_fallback = false;
     friend bool operator==(const Arrival&, const Arrival&) = default;
 };
 

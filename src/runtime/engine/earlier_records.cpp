@@ -231,7 +231,7 @@ void EarlierRecords::apply(OperationState& state, std::vector<std::string>& warn
             if (may_have_adopted_rows(*in_.first_table.admin, name)) state.adopted_names.push_back(std::move(name));
     }
     state.previous_names = std::move(names_);
-    state.arrival = {in_.arrival.served_by, std::move(moves_), {}, in_.arrival.is_fallback};
+    state.arrival = {in_.arrival.served_by, std::move(moves_), {}};
     warnings.insert(warnings.end(), warnings_.begin(), warnings_.end());
     const auto is_newer = [&](const PlaceNote& place) {
         return place.service == here_.service && place.time >= known_->time;
@@ -285,11 +285,6 @@ Result<void> EarlierRecords::follow_moves() {
         const auto live = has_live_records(**location);
         if (!live && is_own_table(**location)) return live.error();
         if (live && !*live) continue;
-        if (in_.arrival.is_fallback) {
-            warnings_.push_back("it now takes requests of the route '" + source.operation +
-                                "', which had another key rule or table, so the retries of earlier ones run again");
-            continue;
-        }
         if (auto accepted = refuse_unless_accepted(**location); !accepted) return accepted;
     }
     return {};

@@ -83,13 +83,12 @@ public:
 
     Arrival arrival(const std::string& operation) const {
         Arrival arrival;
-        arrival.is_fallback = operation == routing_.fallback;
         if (const auto found = routing_.served_by.find(operation); found != routing_.served_by.end())
             arrival.served_by = found->second;
         for (const DatedMove& move : current_.moves)
             if (move.to == operation) arrival.moved_from.push_back({move.from, move.since});
         for (const detail::RouteMove& move : possible_)
-            if (move.to == operation && !arrival.is_fallback) arrival.maybe_moved_from.push_back(move.from);
+            if (move.to == operation && operation != routing_.fallback) arrival.maybe_moved_from.push_back(move.from);
         return arrival;
     }
 
