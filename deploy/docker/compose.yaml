@@ -1,7 +1,8 @@
-# In this folder, create the two secrets and start:
+# In this folder, create the secrets and start:
 #
 #   mkdir -m 700 secrets
 #   openssl rand -hex 24 >secrets/db-password
+#   openssl rand -hex 24 >secrets/redis-password
 #   echo "admin:$(openssl passwd -6)" >secrets/dashboard-users
 #   chmod 644 secrets/*
 #   docker compose up --build
@@ -17,7 +18,7 @@ services:
     image: nebis
     # For your own service, replace --demo with --upstream=http://NAME:PORT.
     command: [gateway, --demo, --config, /etc/nebis/nebis.yaml]
-    secrets: [db-password, dashboard-users]
+    secrets: [db-password, redis-password, dashboard-users]
     volumes: ["./nebis.yaml:/etc/nebis/nebis.yaml:ro"]
     ports: ["127.0.0.1:8080:8080", "127.0.0.1:9090:9090"]
     healthcheck:  # the image has no curl
@@ -49,13 +50,17 @@ services:
       retries: 30
   redis:
     image: redis:7
+    user: redis
+    command: [sh, -c, 'exec redis-server --save "" --requirepass "$$(cat /run/secrets/redis-password)"']
+    secrets: [redis-password]
     restart: unless-stopped
     healthcheck:
-      test: [CMD, redis-cli, ping]
+      test: [CMD-SHELL, 'redis-cli ping | grep -q NOAUTH']
       interval: 2s
       retries: 30
 volumes:
   records:
 secrets:
   db-password: {file: ./secrets/db-password}
+  redis-password: {file: ./secrets/redis-password}
   dashboard-users: {file: ./secrets/dashboard-users}

@@ -161,6 +161,7 @@ class Image(unittest.TestCase):
             self.mounts[target] = DEPLOY / "docker" / source
         password_file = compose["services"]["postgres"]["environment"]["POSTGRES_PASSWORD_FILE"]
         set_password(self.mounts[password_file].read_text().strip())
+        run("redis-cli", "config", "set", "requirepass", self.mounts["/run/secrets/redis-password"].read_text().strip())
 
         health_check = self.inside(*gateway["healthcheck"]["test"][1:])
         self.assertEqual(subprocess.call(health_check, stderr=subprocess.DEVNULL), 1)
@@ -229,6 +230,6 @@ if __name__ == "__main__":
         clean_root_test.setUpModule()
         os.environ["NEBIS_TEST_ISOLATED"] = "1"
         os.execvp("unshare", ["unshare", "--net", "--mount", "sh", "-ec", 'ip link set lo up; exec "$@"', "sh",
-                              # Lenient servers: the shipped Compose file has a Redis without a login.
+                              # Lenient servers: the tests set the passwords of the shipped files.
                               SOURCE / "tools/servers", "run", "postgres", "redis", "--", sys.executable, *sys.argv])
     unittest.main(argv=[sys.argv[0], *sys.argv[2:]])
