@@ -15,4 +15,6 @@ find_path(NEBIS_SOCI_INCLUDE soci/soci.h)
 find_path(NEBIS_NLOHMANN_INCLUDE nlohmann/json.hpp)
 if(httplib_FOUND AND pqxx_FOUND AND NEBIS_SOCI_INCLUDE AND NEBIS_NLOHMANN_INCLUDE AND NEBIS_WITH_GRPC)
     set(NEBIS_HAS_LIBRARIES ON)
+    # libpqxx 6 includes <ciso646>, which has a #warning.
+    set_property(TARGET PkgConfig::pqxx APPEND PROPERTY INTERFACE_COMPILE_OPTIONS -Wno-cpp)
 endif()

@@ -62,12 +62,12 @@ Server::~Server() {
     ::waitpid(program_, nullptr, 0);
 }
 
-Server& Server::shared(const std::string& kind) {
+Server& Server::shared(std::string_view kind) {
     static std::mutex mutex;
     static std::map<std::string, std::unique_ptr<Server>> servers;
     const std::lock_guard lock(mutex);
-    auto& server = servers[kind];
-    if (!server) server = std::make_unique<Server>(kind);
+    auto& server = servers[std::string(kind)];
+    if (!server) server = std::make_unique<Server>(std::string(kind));
     return *server;
 }
 

@@ -35,7 +35,7 @@ public:
     Server& operator=(const Server&) = delete;
 
     /// The program's one server of that kind, started by the first call. A test that kills it starts it again.
-    static Server& shared(const std::string& kind);
+    static Server& shared(std::string_view kind);
 
     /// Of a single server, or of a group's member by its full name, as "redis-cluster-2"; without one, the first's.
     std::uint16_t port(const std::string& member = {}) const { return one(member).port; }

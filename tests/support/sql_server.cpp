@@ -184,10 +184,10 @@ std::unique_ptr<SqlServer> SqlServer::start_replicated(const std::string& kind) 
     return start_server(kind, "-replicated", true, false);
 }
 
-SqlServer& SqlServer::shared(const std::string& kind) {
+SqlServer& SqlServer::shared(std::string_view kind) {
     static std::map<std::string, std::unique_ptr<SqlServer>> servers;
-    auto& server = servers[kind];
-    if (!server) server = start(kind);
+    auto& server = servers[std::string(kind)];
+    if (!server) server = start(std::string(kind));
     return *server;
 }
 

@@ -57,7 +57,7 @@ public:
     /// A primary whose commits wait for its standby.
     static std::unique_ptr<SqlServer> start_replicated(const std::string& kind);
     /// The process's one quick server of that kind, started by the first call.
-    static SqlServer& shared(const std::string& kind);
+    static SqlServer& shared(std::string_view kind);
 
     virtual ~SqlServer() = default;
     virtual Server& server() noexcept = 0;

@@ -209,6 +209,10 @@ class WithDatagrams(ServerTest):
         self.assertEqual(self.device.post("act", self.key, code=4).code, 405)
         self.assertEqual(self.runs(), 0)
 
+    def test_a_resource_without_a_key_is_refused(self):
+        self.assertEqual(self.device.post("keyless", self.key).code, 404)
+        self.assertIn(b"all_parameters", self.device.post("keyless-refusal", self.key).payload)
+
     def test_each_method_is_an_operation(self):
         self.assertEqual([self.device.post("act", self.key, code=code).code for code in (2, 3, 3)], [201] * 3)
         self.assertEqual(self.runs(), 2)

@@ -72,6 +72,13 @@ int main(int argc, char** argv) try {
     server.resource(COAP_REQUEST_PUT, "act", {.key = key}, act);
     server.post("/by/query", {.key = "#query['id']"}, act);
     server.post("/by/payload", {.key = "#request.id"}, act);
+    try {
+        server.post("/keyless", {}, act);
+    } catch (const nebis::IdempotentException& refusal) {
+        server.post("/keyless-refusal", {.key = key}, [text = std::string(refusal.what())](const Request&) {
+            return Reply{205, text};
+        });
+    }
     server.post("/atomic", {.key = key},
                 nebis::sqlite::atomic(nebis::sqlite::Database::open(engine).value(), &act_atomically));
     server.post("/settle", {.key = "#query['id']"}, [&](const Request& request) {

@@ -197,7 +197,8 @@ TEST_F(HttpReplay, a_retryable_refusal_releases_the_key_and_all_safe_headers_are
     web.emplace(engine(), ServerOptions{.listen = "127.0.0.1:0"});
     web->post("/orders", by_header(), [this](const Request&) {
         if (++runs == 1) return Reply{409, "", {{"Retry-After", "1"}}};
-        return runs == 2 ? Reply{200, "", {{"Idempotency-Outcome", "not-executed"}}} : talkative(runs);
+        if (runs == 2) return Reply{200, "", {{"Idempotency-Outcome", "not-executed"}}};
+        return talkative(runs);
     });
     serve();
     for (const int status : {409, 200, 201}) EXPECT_EQ(post("k1").status, status);
