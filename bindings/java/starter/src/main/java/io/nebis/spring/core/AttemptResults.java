@@ -384,7 +384,10 @@ final class AttemptResults {
         Choice own = markedNotExecuted ? new Choice(Declaration.MARKED_NOT_EXECUTED, false) : choice;
         Facts facts = new Facts(contract(), exit, own.declaration(), TransactionEnd.COMMITTED,
                 earlierEffect && lastRunHadNoEffect());
+        boolean isResolvable = exit.isValue() && encoded.response().status() >= 500
+                && "ask".equals(method.operation().setting("on-unknown"));
         return new AttemptEnd(facts.with(Circumstance.LISTED, own.isListed())
+                .with(Circumstance.RESOLVABLE_ERROR, isResolvable)
                 .with(Circumstance.MAY_HOLD, method.mayHold())
                 .with(Circumstance.RESUMED, invocation.isResumed()), encoded);
     }

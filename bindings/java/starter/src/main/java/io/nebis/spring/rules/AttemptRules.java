@@ -73,6 +73,8 @@ public final class AttemptRules {
         ROWS_BEFORE_STEPS(a -> a.is(Contract.STEPS_WITHOUT_EFFECT) && a.commitsValueWithRecord(), STORE),
         STEPS_ASK_FOR_RETRY(a -> a.hasSteps() && a.is(Exit.RETRY_STATUS), FREE),
         FAILURE_BEFORE_STEPS(a -> a.is(Contract.STEPS_WITHOUT_EFFECT) && a.returnedFailure(), FREE),
+        RESOLVER_DECIDES(a -> a.is(Contract.EXTERNAL) && a.has(Circumstance.RESOLVABLE_ERROR)
+                && (a.is(Exit.ERROR_STATUS) || a.is(Exit.RETRY_STATUS)), UNKNOWN),
         VALUE(a -> a.facts().exit().isValue(), STORE),
 
         // The method has thrown.

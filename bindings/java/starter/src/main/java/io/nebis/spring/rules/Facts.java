@@ -120,6 +120,8 @@ public record Facts(Contract contract, Exit exit, Declaration declaration, Trans
         BUG,
         /** The call has ended without a reply, as when it is cancelled. That is no answer to the request. */
         NO_REPLY,
+        /** The method has returned a status of 500 or more, and has a resolver that can tell what has happened. */
+        RESOLVABLE_ERROR,
         /** Database work has failed in a way that says nothing about the request, such as a lock time-out. */
         TRANSIENT_DATABASE_FAILURE
     }
