@@ -89,9 +89,9 @@ class PageTest(AdminTest):
         self.browser.call("POST", f"/element/{self.find(selector, text)}/click", {})
 
     def choose(self, name, value):
-        selector = f"select[name={name}] option[value='{value}']"
-        [option] = eventually(lambda: self.browser.script("return document.querySelector(arguments[0])", selector),
-                              selector).values()
+        selector = f"select[name={name}] option"
+        script = "return [...document.querySelectorAll(arguments[0])].find((one) => one.value === arguments[1])"
+        [option] = eventually(lambda: self.browser.script(script, selector, str(value)), f"{selector} {value}").values()
         self.browser.call("POST", f"/element/{option}/click", {})
 
     def press(self, keys):
