@@ -44,7 +44,7 @@ TEST(Wrapped, S8_every_kind_of_callable_keeps_its_signature) {
     runs_once("noexcept function pointer", &charge_surely);
     runs_once("std function", std::function<std::string(long)>(charge));
     runs_once("noexcept lambda", [](long order) noexcept { return charge(order); });
-    runs_once("mutable lambda", [count = 0](long order) mutable { return ++count, charge(order); });
+    runs_once("mutable lambda", [count = 0](long order) mutable { return charge(order + count++); });
     runs_once("object", Till{});
     runs_once("with a parameter to move from", [](long&& order) { return charge(order); });
     runs_once("with its execution", [](long order, Execution& execution) {
