@@ -29,8 +29,12 @@ JavaVM* start_jvm() {
     std::string jars;
     if (!std::getline(std::ifstream(target + "/classpath.txt"), jars))
         throw std::runtime_error(target + " has no classpath.txt; run `tools/maven test-compile`");
-    std::vector<std::string> flags{"-Djava.class.path=" + target + "/test-classes:" + jars, "-XX:TieredStopAtLevel=1",
-                                   "-XX:+UseSerialGC", "-Xmx384m", "-Xcheck:jni", "--enable-native-access=ALL-UNNAMED"};
+    std::vector<std::string> flags{"-Djava.class.path=" + target + "/test-classes:" + jars,
+                                   "-XX:TieredStopAtLevel=1",
+                                   "-XX:+UseSerialGC",
+                                   "-Xmx384m",
+                                   "-Xcheck:jni",
+                                   "--enable-native-access=ALL-UNNAMED"};
     std::vector<JavaVMOption> options(flags.size());
     for (std::size_t i = 0; i < flags.size(); ++i) options[i].optionString = flags[i].data();
     JavaVMInitArgs arguments{JNI_VERSION_1_8, static_cast<jint>(options.size()), options.data(), JNI_FALSE};
