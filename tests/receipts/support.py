@@ -332,6 +332,7 @@ class WatchingOnPostgres(Watching):
     def test_serializable_transactions_gain_no_conflict(self):
         self.post()
         self.control("reset")  # the middleware's copy of the table's identity is now stale
+        self.sql("ANALYZE nebis_receipt")  # a read of so small a table now covers all of it
         clients = [copy.copy(self) for _ in range(3)]
         with contextlib.ExitStack() as stack:
             responses = []

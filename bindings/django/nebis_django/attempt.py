@@ -222,7 +222,8 @@ class Attempt:
                 cursor.execute("SAVEPOINT nebis")
             try:
                 with table.own_role(is_careful):
-                    is_inserted = table.open(self.id, self.owner) or table.is_open_for(self.id, self.owner)
+                    is_inserted = (table.open(self.id, self.owner, in_applications_transaction=True)
+                                   or table.is_open_for(self.id, self.owner))
             except DatabaseError as error:
                 if not is_careful or sql_state(error) not in WRONG_PLACE:
                     raise

@@ -59,7 +59,7 @@ class Table:
         identity, horizon = state or self._identity_and_horizon()
         return {"table": identity, "time": max(int(time.time()), horizon), "reports_writes": True}
 
-    def open(self, attempt: str, owner: str | None = None) -> bool:
+    def open(self, attempt: str, owner: str | None = None, *, in_applications_transaction: bool = False) -> bool:
         """At SERIALIZABLE, reading the table would make the application's transactions conflict.
 
         The catalog's copy serves there, because no tombstone is deleted within an hour of the time at which its id
@@ -68,7 +68,7 @@ class Table:
         catalog = self.catalog
         was_accepted = (catalog.identity == identity and catalog.horizon <= int(seconds)
                         and time.monotonic() - catalog.read_at < HORIZON_STEP_SECONDS / 2)
-        if not (owner and was_accepted and self.connection.in_atomic_block):
+        if not (in_applications_transaction and was_accepted):
             return self._insert_if_accepted(attempt, OPEN, owner, None)
         return self._insert(f"(id, status, headers) SELECT %s, {OPEN}, %s WHERE current_setting("
                             f"'transaction_isolation') = 'serializable' OR EXISTS (SELECT 1 FROM {self._accepted()})",
