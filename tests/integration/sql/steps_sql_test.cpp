@@ -236,7 +236,7 @@ TEST_P(StepsInTransaction, a_step_after_the_commit_does_not_run) {
     };
     EXPECT_EQ(word_of(place_with(charges_late, "1", only_saving())), "free");
     EXPECT_EQ(shop_.state("1"), "0 paid, 1 booked");
-    EXPECT_THAT(shop_.log(), HasSubstr("a step did not run"));
+    EXPECT_TRUE(eventually([&] { return shop_.log().contains("a step did not run"); })) << shop_.log();
 }
 
 TEST_P(StepsInTransaction, a_paused_owner_rolls_back) {
