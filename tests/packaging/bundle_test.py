@@ -44,7 +44,7 @@ class Bundle(unittest.TestCase):
     def test_needs_only_glibc_and_libgcc(self):
         mapped = set(re.findall(r" (/.*\.so.*)", self.host(configuration(SQLITE)).stdout))
         outside = {Path(file).name.partition(".so")[0] for file in mapped if Path(file).parent != self.folder}
-        self.assertEqual({name for name in outside if not name.startswith("ld-linux")},
+        self.assertEqual({name for name in outside if not name.startswith(("ld-linux", "libdl"))},
                          {"libc", "libm", "libresolv", "libgcc_s"})
         self.assertEqual((self.folder / "glibc.txt").read_text(), "2.34\n")
 

@@ -38,7 +38,7 @@ def install(path, text, time=PACKAGE_TIME):
 
 
 class Clang(unittest.TestCase):
-    compiler = "clang++"
+    compiler = "clang++-22"
 
     def setUp(self):
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory())).resolve()

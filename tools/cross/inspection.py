@@ -17,17 +17,17 @@ MACOS_RUNTIME_EXPORTS = r"_mh_dylib_header|__dso_handle|_Z(nw|na|dl|da)\w+|_Z[A-
 
 
 def imports_of(target: Target, library: Path) -> list[str]:
-    listing = run(["llvm-readobj-14", "--needed-libs", library]).partition("NeededLibraries [")[2]
+    listing = run(["llvm-readobj-22", "--needed-libs", library]).partition("NeededLibraries [")[2]
     return sorted(set(listing.partition("]")[0].split()) - {f"@rpath/{target.library}"})
 
 
 def exports_of(target: Target, library: Path) -> set[str]:
     if target.system == "Windows":
-        return set(re.findall(r"Name: (\S+)", run(["llvm-readobj-14", "--coff-exports", library])))
+        return set(re.findall(r"Name: (\S+)", run(["llvm-readobj-22", "--coff-exports", library])))
     if target.system == "Darwin":
-        names = re.findall(r"(?m)^0x\w+ +_(\S+)", run(["llvm-objdump-14", "--macho", "--exports-trie", library]))
+        names = re.findall(r"(?m)^0x\w+ +_(\S+)", run(["llvm-objdump-22", "--macho", "--exports-trie", library]))
         return {name for name in names if not re.fullmatch(MACOS_RUNTIME_EXPORTS, name)}
-    return set(re.findall(r"(?m)^\w+ [^A] ([^@\s]+)", run(["llvm-nm-14", "--dynamic", "--defined-only", library])))
+    return set(re.findall(r"(?m)^\w+ [^A] ([^@\s]+)", run(["llvm-nm-22", "--dynamic", "--defined-only", library])))
 
 
 def expected_exports() -> set[str]:
@@ -38,7 +38,7 @@ def expected_exports() -> set[str]:
 
 
 def newer_glibc_symbols(library: Path) -> set[str]:
-    symbols = re.findall(r"(\w+@GLIBC_2\.(\d+))", run(["llvm-nm-14", "--dynamic", "--undefined-only", library]))
+    symbols = re.findall(r"(\w+@GLIBC_2\.(\d+))", run(["llvm-nm-22", "--dynamic", "--undefined-only", library]))
     return {symbol for symbol, minor in symbols if int(minor) > int(GLIBC.split(".")[1])}
 
 
