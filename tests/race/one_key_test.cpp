@@ -90,6 +90,7 @@ TEST_P(OneKey, C17_runs_once_cold_and_warm) {
                 }
             });
             all.wait();
+            ASSERT_TRUE(all.try_wait());  // ThreadSanitizer cannot see into libstdc++'s wait
             EXPECT_EQ(runs.load(), 1) << "round " << round << (warm ? " warm" : " cold");
             EXPECT_EQ(tally.wrong.load(), 0);
             met += tally.refused;
@@ -149,6 +150,7 @@ TEST(OneKeyCoroutine, C17_runs_once_cold_and_warm_in_the_coroutine_shape) {
                 };
                 callers.run([&] { one(round); });
                 all.wait();
+                ASSERT_TRUE(all.try_wait());  // ThreadSanitizer cannot see into libstdc++'s wait
                 EXPECT_EQ(runs.load(), 1) << "round " << round << (warm ? " warm" : " cold");
                 EXPECT_EQ(wrong.load(), 0) << why;
             }
