@@ -21,10 +21,10 @@ USER_CXX  = $(if $(filter default,$(origin CXX)),,$(CXX))
 CONFIGURE = cmake --preset $(1)$(shell grep -qsxF 'NEBIS_CXX:INTERNAL=$(USER_CXX)' build/$(or $(2),$(1))/CMakeCache.txt || echo ' --fresh')
 BUILD     = $(call CONFIGURE,$(1)) >/dev/null && cmake --build --preset $(1) -j$(JOBS)
 
-# $(call TEST_TIER,N,PRESET): builds and runs one tier of the tests, then searches their output for planted secrets.
+# $(call TEST_TIER,N,PRESET[,CTEST_OPTIONS]): builds and runs one tier of the tests, then searches their output for planted secrets.
 define TEST_TIER
 $(call BUILD,$(2)) --target tier$(1)_tests
-tools/run-ctest --tier $(1) $(2) -j$(TESTS)
+tools/run-ctest --tier $(1) $(2) -j$(TESTS) $(3)
 build/$(2)/bin/nebis-find-secrets build/$(2)/Testing/Temporary/LastTest.log
 endef
 
@@ -165,13 +165,16 @@ release:  ## Build all packages and the container image for a tag (TAG=v1.2.3; n
 
 test-rest: deps  ## Run only the tests that `make test-all` adds to `make test` (GROUP=spring: one group of them)
 ifeq ($(GROUP),)
-	$(call TEST_TIER,2,$(PRESET))
+	$(call TEST_TIER,2,$(PRESET),$(if $(filter off,$(SLOW)),--exclude-from-file '$(CURDIR)/tests/slow.txt'))
 	@tools/group-times build/ctest-$(PRESET)-tier2.log
 else
 	$(if $(filter $(GROUP),$(GROUPS)),,$(error GROUP must be one of: $(GROUPS)))
 	$(call BUILD,$(PRESET)) --target group_$(GROUP)_tests
 	tools/run-ctest --tier 2 --group $(GROUP) $(PRESET) -j$(TESTS)
 endif
+
+test-slow: deps  ## Run only the slowest tests of `make test-rest`, which SLOW=off leaves out there
+	$(call TEST_TIER,2,$(PRESET),--tests-from-file '$(CURDIR)/tests/slow.txt')
 
 test-long: deps  ## Run the long tests: torture, soak, broker chaos, mutations and builds of other projects
 	@tools/deps portable
@@ -183,17 +186,15 @@ sanitize: deps  ## Run the unit, race and kill tests under ThreadSanitizer, then
 	$(call BUILD,asan)
 	tools/run-ctest asan -j$(TESTS)
 
-sanitize-quick: sanitize-quick-build  ## Run the race tests under ThreadSanitizer, and the parser tests under AddressSanitizer and UBSan
+sanitize-quick: deps  ## Run the race tests under ThreadSanitizer, and the parser tests under AddressSanitizer and UBSan
+	cmake --preset tsan >/dev/null && cmake --build --preset tsan-race -j$(JOBS)
 	tools/run-ctest tsan-race -j$(TESTS)
+	cmake --preset asan >/dev/null && cmake --build --preset asan-parser -j$(JOBS)
 	tools/run-ctest asan-parser -j$(TESTS)
 
-.PHONY: test-rest-build sanitize-quick-build
+.PHONY: test-rest-build
 test-rest-build: deps
 	$(call BUILD,$(PRESET)) --target tier2_tests
-
-sanitize-quick-build: deps
-	cmake --preset tsan >/dev/null && cmake --build --preset tsan-race -j$(JOBS)
-	cmake --preset asan >/dev/null && cmake --build --preset asan-parser -j$(JOBS)
 
 conformance: build  ## Run the conformance suites on every store and lock service, and print one table
 	@tools/conformance build/$(PRESET)

@@ -11,6 +11,13 @@ concurrency:
   cancel-in-progress: true
 jobs:
   ci:
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - run: .ci/run
+          - run: make --keep-going test-slow sanitize-quick
+    name: ${{ matrix.run }}
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     container:
@@ -29,7 +36,7 @@ jobs:
         with:
           init-shell: none
       - run: tools/toolchain
-      - run: .ci/run
+      - run: ${{ matrix.run }}
   ubuntu:
     runs-on: ubuntu-24.04
     timeout-minutes: 90

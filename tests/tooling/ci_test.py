@@ -8,9 +8,8 @@ import unittest
 from pathlib import Path
 
 SOURCE = Path(__file__).resolve().parents[2]
-STAGES = ["lint", "test", "deps", "test-rest-build", "test-rest", "sanitize-quick"]
+STAGES = ["lint", "test", "deps", "test-rest-build", "test-rest"]
 MAKE = """#!/bin/sh
-[ "$1" = sanitize-quick-build ] && exec sleep 600
 echo "$1" >>stages
 echo "first line of $1"
 seq 100
@@ -46,12 +45,12 @@ class Ci(unittest.TestCase):
         self.assertRegex(self.run_ci(), "12 s +sql +3 tests")
 
     def test_one_failed_check_fails_the_run_and_skips_nothing(self):
-        for stage in "lint", "test", "test-rest", "sanitize-quick":
+        for stage in "lint", "test", "test-rest":
             with self.subTest(stage):
                 self.run_ci(stage)
 
     def test_lists_every_failure(self):
-        self.run_ci("lint", "test", "test-rest", "sanitize-quick")
+        self.run_ci("lint", "test", "test-rest")
 
     def test_ends_if_the_packages_or_the_build_are_missing(self):
         self.run_ci("test", "deps", stages=STAGES[:3])
