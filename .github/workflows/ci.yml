@@ -16,7 +16,7 @@ jobs:
       matrix:
         include:
           - run: .ci/run
-          - run: make --keep-going test-slow sanitize-quick
+          - run: make test-slow sanitize-quick --keep-going
     name: ${{ matrix.run }}
     runs-on: ubuntu-24.04
     timeout-minutes: 90
