@@ -196,7 +196,11 @@ class CleanRoot(unittest.TestCase):
         self.shell("apt-get update; apt-get install -y --no-install-recommends /packages/libnebis*.deb "
                    "gcc libc6-dev pkgconf; cd /c; cc main.c $(pkg-config --cflags --libs nebis); ./a.out")
         recommended = run("dpkg-deb", "-f", package("libnebis-dev_*.deb"), "Recommends").replace(",", "").strip()
-        self.shell(f"apt-get install -y --no-install-recommends {recommended} g++ cmake make")
+        shutil.copy(SOURCE / "tools/toolchain", self.root / "opt")
+        shutil.copy(shutil.which("micromamba"), self.root / "usr/local/bin")
+        shutil.copytree("/usr/local/share/ca-certificates", self.root / "usr/local/share/ca-certificates")
+        self.shell(f"apt-get install -y --no-install-recommends {recommended} make; "
+                   "HOME=/opt MAMBA_SSL_VERIFY=/etc/ssl/certs/ca-certificates.crt /opt/toolchain")
         output = self.shell("cd /tutorial; cmake -B build; make -C build charge; : >nebis.yaml; build/charge")
         self.assertEqual((output.count("charging"), output.count("receipt")), (1, 2))
 
