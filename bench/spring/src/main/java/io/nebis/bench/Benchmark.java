@@ -51,6 +51,8 @@ public class Benchmark {
                             ? start(database, options, "nebis.connections=native", WITH_PAYMENTS)
                             : start(database, options, "nebis.connections=native");
                     ConfigurableApplicationContext bridged = start(database, options, "nebis.connections=application");
+                    ConfigurableApplicationContext locked = start(database, options, "nebis.connections=native",
+                            "nebis.idempotent.lock.skip-atomic=false");
                     ConfigurableApplicationContext virtual = start(database, options, "nebis.connections=native",
                             "spring.threads.virtual.enabled=true")) {
                 JdbcTemplate jdbc = context.getBean(JdbcTemplate.class);
@@ -58,7 +60,7 @@ public class Benchmark {
                 Orders orders = context.getBean(Orders.class);
                 Payments payments = pays ? context.getBean(Payments.class) : null;
                 Contest contest = new Contest(orders, bridged.getBean(Orders.class), payments, portOf(context),
-                        portOf(virtual), jdbc);
+                        portOf(virtual), portOf(locked), jdbc);
                 SingleCaller caller = new SingleCaller(contest, jdbc, options);
                 // Bytes are counted first, while the tables have no free space. Times are taken last, on compiled code.
                 if (options.includes(SingleCaller.NAME) && database == Database.POSTGRES) {

@@ -30,15 +30,18 @@ final class Contest {
     private final int port;
     /** Of the same controller, in an application whose requests run on virtual threads. */
     private final int virtualPort;
+    private final int lockedPort;
     private final JdbcTemplate jdbc;
     private final LongAdder created = new LongAdder();
 
-    Contest(Orders orders, Orders bridged, Payments payments, int port, int virtualPort, JdbcTemplate jdbc) {
+    Contest(Orders orders, Orders bridged, Payments payments, int port, int virtualPort, int lockedPort,
+            JdbcTemplate jdbc) {
         this.orders = orders;
         this.bridged = bridged;
         this.payments = payments;
         this.port = port;
         this.virtualPort = virtualPort;
+        this.lockedPort = lockedPort;
         this.jdbc = jdbc;
     }
 
@@ -55,7 +58,7 @@ final class Contest {
         contestants.put("http-by-hand", fresh(new HttpOrders(port, "/by-hand")));
         contestants.put("http", fresh(new HttpOrders(port, "/starter")));
         contestants.put("http-layered", fresh(new HttpOrders(port, "/layered")));
-        contestants.put("http-layered-locked", fresh(new HttpOrders(port, "/layered-locked")));
+        contestants.put("http-layered-locked", fresh(new HttpOrders(lockedPort, "/layered")));
         contestants.put("http-virtual-by-hand", fresh(new HttpOrders(virtualPort, "/by-hand")));
         contestants.put("http-virtual", fresh(new HttpOrders(virtualPort, "/starter")));
         contestants.put("mixed-by-hand", mixed(orders::byHand));

@@ -39,12 +39,4 @@ public class OrderController {
     public Receipt layered(@RequestBody Order order) {
         return orders.unprotected(order);
     }
-
-    /** This setting keeps the lock in Redis. */
-    @PostMapping("/layered-locked")
-    @Idempotent(bizType = "layeredLocked", keyFromHeader = "Idempotency-Key", effects = "database",
-            settings = "lock.skip-atomic=false")
-    public Receipt layeredLocked(@RequestBody Order order) {
-        return orders.unprotected(order);
-    }
 }
