@@ -30,6 +30,7 @@ final class Contest {
     private final int port;
     /** Of the same controller, in an application whose requests run on virtual threads. */
     private final int virtualPort;
+    /** Of the same controller, in an application that takes its locks in Redis. */
     private final int lockedPort;
     private final JdbcTemplate jdbc;
     private final LongAdder created = new LongAdder();
