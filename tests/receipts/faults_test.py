@@ -26,7 +26,7 @@ class Proxy:
         self.port = self.listener.getsockname()[1]
         self.target = support.server("postgres").port("postgres")
         self.fault, self.pattern, self.left, self.struck = None, b"", -1, None
-        self.resumed = threading.Event()
+        self.resumed, self.counting = threading.Event(), threading.Lock()
         threading.Thread(target=self.accept, daemon=True).start()
 
     def close(self):
@@ -83,9 +83,11 @@ class Proxy:
     def is_struck(self, text):
         if self.left < 0 or not text or self.pattern not in text or SETS_UP_SESSION.search(text):
             return False
-        self.left -= 1
-        self.struck = text if self.left < 0 else None
-        return self.left < 0
+        with self.counting:
+            self.left -= 1
+            if self.left == -1:
+                self.struck = text
+            return self.left == -1
 
     @staticmethod
     def forward_replies(client, server, faults):
@@ -111,15 +113,24 @@ class Faults(support.Fixture):
     def test_no_order_is_lost_or_doubled(self):
         for fault, (query, pattern) in itertools.product(self.faults, self.orders):
             for number in itertools.count():
-                self.new_attempt()
-                with self.proxy.striking(fault, pattern, number):
-                    status = self.post(**query).status
+                status = self.order_while_striking(fault, pattern, number, query)
                 if not self.proxy.struck:
                     self.assertGreaterEqual(number, 2)
                     break
                 with self.subTest(fault=fault, statement=self.proxy.struck[:60], **query):
                     self.assert_others_can_order(query)
                     self.assert_at_most_once(status, query)
+
+    def order_while_striking(self, fault, pattern, number, query):
+        """On a slow machine, the driver's short time-out may end an order before its statement with that number."""
+        for _ in range(10):
+            self.new_attempt()
+            with self.proxy.striking(fault, pattern, number):
+                status = self.post(**query).status
+            if self.proxy.struck or "stall" not in self.faults or (status == 201 and number >= 2):
+                break
+            self.assert_at_most_once(status, query)
+        return status
 
     def assert_others_can_order(self, query):
         customers = [copy.copy(self) for _ in range(3)]
