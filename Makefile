@@ -307,7 +307,13 @@ bench-slow-commits:  ## Measure a Spring method with and without Nebis while com
 	@tools/deps scenes
 	$(call BUILD,$(PRESET)) --target nebis_jni nebis-faultproxy
 	tools/maven compile
-	bench/spring/slow-commits build/$(PRESET)
+	bench/slow_store/commits build/$(PRESET)
+
+bench-slow-scenes:  ## Keep each store slow for ten minutes, and compare Spring and the gateway with a plain service (ARGS='--only mysql')
+	@tools/deps scenes
+	$(call BUILD,$(PRESET)) --target nebis nebis_jni nebis-faultproxy
+	tools/maven compile
+	bench/slow_store/scenes build/$(PRESET) $(ARGS)
 
 bench-figures:  ## Measure the figures of docs/performance.md and write them into it (ARGS=spring: only that part)
 	@tools/deps bench

@@ -151,7 +151,15 @@ class MysqlReplica(Mysql):
                                     "--plugin-load-add=semisync_replica.so", "--rpl-semi-sync-replica-enabled=ON"]
 
 
-def mariadb_replicated(name, base, quick, keep):
+class Mysql84Primary(MysqlPrimary, Mysql84):
+    tls = True
+
+
+class Mysql84Replica(MysqlReplica, Mysql84):
+    pass
+
+
+def replicated(name, base, quick, keep, primary_type, replica_type):
     client = need("mariadb", "mariadb-client")
 
     def ask(server, sql):
@@ -159,21 +167,30 @@ def mariadb_replicated(name, base, quick, keep):
                                "-Ne", sql],
                               stdin=subprocess.DEVNULL, capture_output=True, check=True, timeout=30).stdout
 
-    if KINDS["mariadb"] is Mysql:
-        primary = keep(MysqlPrimary(f"{name}-primary", base, quick))
-        ask(keep(MysqlReplica(f"{name}-replica", base, quick)),
+    primary = keep(primary_type(f"{name}-primary", base, quick))
+    replica = keep(replica_type(f"{name}-replica", base, quick))
+    if isinstance(primary, Mysql):
+        ask(replica,
             f"CHANGE REPLICATION SOURCE TO SOURCE_HOST='{HOST}', SOURCE_PORT={primary.port}, SOURCE_USER='admin', "
             "SOURCE_PASSWORD='admin-secret', SOURCE_CONNECT_RETRY=1, SOURCE_AUTO_POSITION=1, SOURCE_SSL=1; START REPLICA")
     else:
-        primary = keep(MariadbPrimary(f"{name}-primary", base, quick))
-        ask(keep(MariadbReplica(f"{name}-replica", base, quick)),
+        ask(replica,
             f"CHANGE MASTER TO MASTER_HOST='{HOST}', MASTER_PORT={primary.port}, MASTER_USER='admin', "
             "MASTER_PASSWORD='admin-secret', MASTER_CONNECT_RETRY=1, MASTER_USE_GTID=slave_pos; START SLAVE")
     wait_until(lambda: ask(primary, "SHOW STATUS LIKE 'Rpl_semi_sync_%_clients'").split()[-1] == b"1",
                f"{name}: a replica that is waited for")
 
 
+def mariadb_replicated(*arguments):
+    types = (MysqlPrimary, MysqlReplica) if KINDS["mariadb"] is Mysql else (MariadbPrimary, MariadbReplica)
+    replicated(*arguments, *types)
+
+
+def mysql_tls_replicated(*arguments):
+    replicated(*arguments, Mysql84Primary, Mysql84Replica)
+
+
 KINDS = {"mariadb": Mariadb, "mariadb-tls": MariadbTls, "mysql": Mysql84}
 if os.environ.get("NEBIS_MYSQLD"):
     KINDS.update({"mariadb": Mysql, "mariadb-tls": MysqlTls})
-GROUPS = {"mariadb-replicated": mariadb_replicated}
+GROUPS = {"mariadb-replicated": mariadb_replicated, "mysql-tls-replicated": mysql_tls_replicated}

@@ -8,6 +8,7 @@ import os
 import re
 import signal
 import subprocess
+from pathlib import Path
 
 from .base import Failure, HOST, IPC_RMID, STOP_SECONDS, Server, libc, need, wait_until
 
@@ -121,17 +122,35 @@ class PostgresReplica(Postgres):
     def fill(self):
         self.tool([f"{self.bin}/pg_basebackup", "-d", admin_url(self.primary.port), "-D", self.data, "-R",
                    "-X", "stream", "-c", "fast", "--no-sync"])
+        rules = Path(self.data, "pg_hba.conf")  # the copy may ask for TLS, which only the primary has
+        rules.write_text(rules.read_text().replace("hostssl ", "host "))
 
     def command(self):
         # Its primary's setting came with the copy; when it is promoted there is nobody to wait for.
         return super().command() + ["-c", "synchronous_standby_names="]
 
 
-def replicated(name, base, quick, keep):
-    primary = keep(PostgresPrimary(f"{name}-primary", base, quick))
+class PostgresTlsPrimary(PostgresPrimary):
+    """Refuses clients without TLS, except its replica."""
+
+    tls = True
+
+    def fill(self):
+        super().fill()
+        rules = Path(self.data, "pg_hba.conf")
+        rules.write_text(rules.read_text().replace("host all", "hostssl all"))
+
+
+def replicated(name, base, quick, keep, primary_type=PostgresPrimary):
+    primary = keep(primary_type(f"{name}-primary", base, quick))
     keep(PostgresReplica(f"{name}-replica", base, quick, primary))
     wait_until(primary.streams, f"{name}: a replica that is waited for")
+    return primary
+
+
+def tls_replicated(name, base, quick, keep):
+    return replicated(name, base, quick, keep, PostgresTlsPrimary)
 
 
 KINDS = {"postgres": Postgres, "postgres-tls": PostgresTls}
-GROUPS = {"postgres-replicated": replicated}
+GROUPS = {"postgres-replicated": replicated, "postgres-tls-replicated": tls_replicated}

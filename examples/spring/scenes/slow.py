@@ -54,40 +54,57 @@ class Figures:
     sessions: int = 0  # the most that Nebis had
 
 
-def start_ledger(stack: contextlib.ExitStack, options: Options, primary: Primary, name: str,
-                 pool_size: int = POOL_SIZE) -> Contestant:
-    """`name` is `plain` for the service without Nebis, and otherwise a value of `nebis.connections`."""
-    port, url = reserve_port(stack), primary.create_database(name)
-    primary.rows("CREATE TABLE entries (id VARCHAR(100) NOT NULL)", name)
+def create_ledger(primary: Primary, database: str) -> str:
+    """Returns the URL of a new database with the ledger's table."""
+    url = primary.create_database(database)
+    primary.rows("CREATE TABLE entries (id VARCHAR(100) NOT NULL)", database)
+    return url
+
+
+def launch_ledger(stack: contextlib.ExitStack, options: Options, name: str, url: str, connections: str,
+                  pool_size: int) -> Instance:
+    """`connections` is `plain` for the service without Nebis, and otherwise a value of `nebis.connections`."""
+    port = reserve_port(stack)
     properties = {
         "spring.config.name": "ledger", "server.address": HOST, "server.port": port,
         "spring.autoconfigure.exclude": "org.springframework.boot.autoconfigure.data.redis.RedisAutoConfiguration",
         "spring.datasource.url": f"jdbc:{url}", "spring.datasource.username": "app",
         "spring.datasource.password": "app-secret", "spring.datasource.hikari.maximum-pool-size": pool_size,
-    } | ({"nebis.idempotent.enabled": "false"} if name == "plain" else {
+    } | ({"nebis.idempotent.enabled": "false"} if connections == "plain" else {
         "nebis.idempotent.datasources.primary.create-schema": "true",
-        "nebis.idempotent.failure-expression": "none", "nebis.connections": name})
+        "nebis.idempotent.failure-expression": "none", "nebis.connections": connections})
     command = [*JAVA, f"-Dnebis.library.path={options.library}", "-cp", class_path(ROOT / "examples/spring"),
                "io.nebis.example.ledger.LedgerApplication", *(f"--{key}={value}" for key, value in properties.items())]
-    instance = stack.enter_context(Instance(f"{type(primary).__name__}-{name}", command, port, options.logs))
-    return Contestant(name, instance, name, None if name == "plain" else name, pool_size)
+    return stack.enter_context(Instance(name, command, port, options.logs))
 
 
-def start_gateway(stack: contextlib.ExitStack, options: Options, primary: Primary, service: Contestant) -> Contestant:
-    port, configuration = reserve_port(stack), options.logs / "slow-gateway.yaml"
+def launch_gateway(stack: contextlib.ExitStack, options: Options, name: str, url: str, service: Instance) -> Instance:
+    port, configuration = reserve_port(stack), options.logs / f"{name}.yaml"
     configuration.write_text(f"""nebis:
   idempotent:
     datasources:
-      primary: {{url: "{primary.create_database('records')}", username: app, password: app-secret, create-schema: true}}
+      primary: {{url: "{url}", username: app, password: app-secret, create-schema: true}}
     gateway:
       listen: {HOST}:{port}
       admin: {HOST}:{reserve_port(stack)}
-      upstream: http://{HOST}:{service.instance.port}
+      upstream: http://{HOST}:{service.port}
       routes:
         entries: {{paths: [{', '.join(PATHS)}], caller: public}}
 """)
     command = [str(options.nebis), "gateway", "--config", str(configuration)]
-    instance = stack.enter_context(Instance("slow-gateway", command, port, options.logs))
+    return stack.enter_context(Instance(name, command, port, options.logs))
+
+
+def start_ledger(stack: contextlib.ExitStack, options: Options, primary: Primary, name: str,
+                 pool_size: int = POOL_SIZE) -> Contestant:
+    """`name` names the database, and chooses the connections."""
+    url = create_ledger(primary, name)
+    instance = launch_ledger(stack, options, f"{type(primary).__name__}-{name}", url, name, pool_size)
+    return Contestant(name, instance, name, None if name == "plain" else name, pool_size)
+
+
+def start_gateway(stack: contextlib.ExitStack, options: Options, primary: Primary, service: Contestant) -> Contestant:
+    instance = launch_gateway(stack, options, "slow-gateway", primary.create_database("records"), service.instance)
     return Contestant("gateway", instance, service.ledger, "records", other_sessions=0)
 
 

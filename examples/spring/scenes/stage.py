@@ -146,9 +146,10 @@ class Instance:
         # The user's own settings must not point a scene at other servers.
         environment = {name: value for name, value in os.environ.items()
                        if not name.startswith(("NEBIS_", "SPRING_", "SEATA_"))}
+        # Linux shares the processors among sessions, so busy instances in this one would starve their client.
         with self.log.open("ab") as log:
             self.process = subprocess.Popen(self.command, cwd=self.log.parent, stdin=subprocess.DEVNULL, stdout=log,
-                                            stderr=log, env=environment,
+                                            stderr=log, env=environment, start_new_session=True,
                                             preexec_fn=lambda: LIBC.prctl(PR_SET_PDEATHSIG, signal.SIGKILL))
 
     def listens(self) -> bool:

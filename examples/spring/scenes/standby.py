@@ -10,14 +10,20 @@ from stage import HOST, Mariadb, Options, Servers, expect, wait_for
 class Primary(ABC):
     """The servers and the proxy end with `stack`."""
 
-    def __init__(self, stack: contextlib.ExitStack, options: Options, kind: str) -> None:
-        servers = stack.enter_context(Servers(f"{kind}-replicated"))
-        self.port = servers.port(f"{kind}-replicated-primary")
+    group: str  # of tools/servers
+
+    def __init__(self, stack: contextlib.ExitStack, options: Options) -> None:
+        self.servers = stack.enter_context(Servers(self.group))
+        self.port = self.servers.port(f"{self.group}-primary")
         self.proxy = stack.enter_context(subprocess.Popen([options.proxy, "--to", str(self.port)], text=True,
                                                           stdin=subprocess.PIPE, stdout=subprocess.PIPE))
-        self.redirect_standby(servers.port(f"{kind}-replicated-replica"), int(self.read_proxy()))
+        self.redirect_standby(self.servers.port(f"{self.group}-replica"), self.relay_to(int(self.read_proxy())))
         self.tell_proxy("wait connections 1")
         wait_for("the standby to connect through the proxy", self.has_standby)
+
+    def relay_to(self, proxy_port: int) -> int:
+        """Returns the port to which the standby connects."""
+        return proxy_port
 
     def read_proxy(self) -> str:
         assert self.proxy.stdout
@@ -56,8 +62,7 @@ class Primary(ABC):
 
 
 class PostgresPrimary(Primary):
-    def __init__(self, stack: contextlib.ExitStack, options: Options) -> None:
-        super().__init__(stack, options, "postgres")
+    group = "postgres-replicated"
 
     def rows(self, sql: str, database: str = "", port: int = 0) -> list[list[str]]:
         url = f"postgres://admin:admin-secret@{HOST}:{port or self.port}/{database or 'postgres'}"
@@ -85,8 +90,7 @@ class PostgresPrimary(Primary):
 
 
 class MariadbPrimary(Primary):
-    def __init__(self, stack: contextlib.ExitStack, options: Options) -> None:
-        super().__init__(stack, options, "mariadb")
+    group = "mariadb-replicated"
 
     def rows(self, sql: str, database: str = "") -> list[list[str]]:
         return Mariadb(self.port, database or "app").rows(sql)
