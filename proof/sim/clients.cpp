@@ -234,6 +234,8 @@ void Clients::ask(const std::vector<Wish*>& wishes, Dice& dice, Nanos patience, 
             const bool refused =
                 call.said == Said::unavailable || (call.said == Said::in_progress && wishes[i]->calls == 1);
             world_.evidence.refusals += refused && is_first[i] ? 1 : 0;
+            const auto millis = static_cast<std::uint64_t>(Evidence::wall_micros(schedule.now()) - call.sent) / 1000;
+            if (is_first[i]) world_.evidence.slowest_call = std::max(world_.evidence.slowest_call, millis);
             call.told_only = answers_may_be_too_large_ && replies->answers[i]->response.tombstone;
         }
         call.answered = Evidence::wall_micros(schedule.now());

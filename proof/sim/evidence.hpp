@@ -56,6 +56,8 @@ struct Evidence {
     std::uint64_t commits = 0;
     std::uint64_t refusals = 0;        ///< first calls that got "unavailable", or "in progress" without a duplicate
     std::uint64_t most_sessions = 0;   ///< that one instance had on the store's server at the same time
+    std::uint64_t slowest_call = 0;    ///< in milliseconds, among the first calls that got an answer
+    std::uint64_t lost_leases = 0;     ///< payments that were not made because their lease had ended
     std::set<char> formats;            ///< of the answers that were written into the table
     std::set<int> schemes;             ///< of the request hashes there
     std::set<std::size_t> operations;  ///< that somebody asked for, by their places in World::services

@@ -66,6 +66,7 @@ const std::vector<Row>& rows() {
         {KNOB(slow_stores), {0, 1, 2}, true},
         {KNOB(slow_commits), {0, 1, 2}, true},
         {KNOB(commit_time), {0}},
+        {KNOB(slow_time), {0}},
         {KNOB(stalls), {0, 1, 2}, true},
         {KNOB(stall_time), {0}},
         {KNOB(gate_outages), {0, 1, 3}, true},

@@ -45,8 +45,8 @@ struct Plan {
                  mixups_ppm = 0, wall_jumps = 0, store_jumps = 0, failovers = 0, replica_lag = 0, purges = 0,
                  settles = 0, reconfigurations = 0;
     std::int64_t slow_commits = 0, stalls = 0;
-    std::int64_t commit_time = 0, stall_time = 0;  ///< 0: drawn for each of them
-    std::int64_t bank_trouble = 0;                 ///< percent of effects
+    std::int64_t commit_time = 0, slow_time = 0, stall_time = 0;  ///< 0: drawn for each of them
+    std::int64_t bank_trouble = 0;                                ///< percent of effects
 
     // settings of the product
     std::int64_t gate = 0;

@@ -169,6 +169,8 @@ void run(const Plan& plan, bool traced, Report& report) {
         report.commits = world.evidence.commits;
         report.refusals = world.evidence.refusals;
         report.most_sessions = world.evidence.most_sessions;
+        report.slowest_call = world.evidence.slowest_call;
+        report.lost_leases = world.evidence.lost_leases;
         report.operations = world.evidence.operations.size();
         report.counted = static_cast<std::uint64_t>(world.evidence.counted);
         report.two_releases = world.evidence.formats.size() > 1 && world.evidence.schemes.size() > 1;

@@ -21,10 +21,10 @@ struct Report {
     Nanos simulated = 0;
     double seconds = 0;  ///< of processor time
     std::uint64_t switches = 0, keys = 0, calls = 0, effects = 0, commits = 0, counted = 0;
-    std::uint64_t refusals = 0, most_sessions = 0;  ///< see `Evidence`
-    std::uint64_t operations = 0;                   ///< that somebody asked for
-    std::uint64_t programs = 0;                     ///< generated ones that the oracle has checked
-    bool two_releases = false;                      ///< the table held two record formats and two hash schemes
+    std::uint64_t refusals = 0, most_sessions = 0, slowest_call = 0, lost_leases = 0;  ///< see `Evidence`
+    std::uint64_t operations = 0;                                                      ///< that somebody asked for
+    std::uint64_t programs = 0;  ///< generated ones that the oracle has checked
+    bool two_releases = false;   ///< the table held two record formats and two hash schemes
     Troubles troubles{};
     bool marks[most_marks] = {};  ///< by place in all_marks()
 };

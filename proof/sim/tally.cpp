@@ -66,7 +66,8 @@ std::string workload_names(const Plan& plan) {
 void print(std::ostream& out, const Report& report) {
     out << "simulated " << report.simulated / milli << " ms: keys=" << report.keys << " calls=" << report.calls
         << " effects=" << report.effects << " commits=" << report.commits << " refusals=" << report.refusals
-        << " most_sessions=" << report.most_sessions << " switches=" << report.switches << " fingerprint=" << std::hex
+        << " most_sessions=" << report.most_sessions << " slowest_call=" << report.slowest_call
+        << " lost_leases=" << report.lost_leases << " switches=" << report.switches << " fingerprint=" << std::hex
         << report.fingerprint << std::dec << " faults=";
     list(out, report.troubles);
     out << '\n';

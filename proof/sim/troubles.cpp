@@ -81,14 +81,15 @@ void make_trouble(World& world, Fleet& fleet, Clients& clients, Nanos end) {
         world.to_store.slow_down(dice.between(1, 2 * plan.lease) * milli);
         schedule.after(lasts, [&world] { world.to_store.slow_down(0); });
     });
-    diary.enter("slow commits", plan.slow_commits, [&](Nanos lasts, Dice dice) {
+    const auto slow_commits = [&](Nanos lasts, Dice dice) {
         const Nanos each = (plan.commit_time > 0 ? plan.commit_time : dice.between(1, plan.lease)) * milli;
         evidence.struck(Trouble::commits_slow);
         trace([&] {
             return "COMMITS take " + std::to_string(each / milli) + " ms for " + std::to_string(lasts / milli) + " ms";
         });
         world.records.slow_down_commits(each, schedule.now() + lasts);
-    });
+    };
+    diary.enter("slow commits", plan.slow_commits, slow_commits, plan.slow_time);
     const auto stall = [&](Nanos lasts, Dice) {
         evidence.struck(Trouble::commits_stalled);
         trace([&] { return "COMMITS stall for " + std::to_string(lasts / milli) + " ms"; });

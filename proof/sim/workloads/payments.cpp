@@ -10,6 +10,7 @@ Handler pay(World& world) {
     return Handler([&world](const Request& request, Execution& execution) {
         const AtWork here(world.evidence, execution);
         take_time(world);
+        if (!execution.holds_lease()) ++world.evidence.lost_leases;
         execution.check();
         return world.bank.pay(execution, logical_of(request), care);
     });
