@@ -42,6 +42,29 @@ void expect_only_slower(std::initializer_list<std::string_view> faults) {
 
 TEST(SlowStore, commits_of_two_seconds_refuse_nothing) { expect_only_slower({"slow_commits=1", "commit_time=2000"}); }
 
+TEST(SlowStore, commits_that_stay_slow_for_many_leases_refuse_nothing_and_take_a_few_commits) {
+    for (std::uint64_t seed = 1; seed <= 2; ++seed) {
+        const Report report = run_on_defaults(seed, {"slow_commits=1", "commit_time=3000", "slow_time=1000000",
+                                                     "clients=60", "calls=20", "keys=100000", "pause=4000"});
+        EXPECT_EQ(report.refusals, 0U) << "seed " << seed;
+        EXPECT_LE(report.slowest_call, 4 * 3000U) << "seed " << seed;
+    }
+}
+
+Report run_long_handlers(std::string_view commit_time, std::string_view sessions) {
+    return run_on_defaults(2, {"slow_commits=1", commit_time, "slow_time=1000000", "handler_time=20000", "clients=60",
+                               "keys=100000", "pause=4000", sessions});
+}
+
+TEST(SlowStore, long_handlers_keep_their_leases_and_starve_no_request) {
+    for (const char* const sessions : {"sessions=1", "sessions=2"}) {
+        const Report report = run_long_handlers("commit_time=2000", sessions);
+        EXPECT_EQ(report.refusals, 0U) << sessions;
+        EXPECT_EQ(report.lost_leases, 0U) << sessions;
+    }
+    EXPECT_GT(run_long_handlers("commit_time=6000", "sessions=2").lost_leases, 0U) << "no renewal can be in time";
+}
+
 TEST(SlowStore, a_stall_that_outlasts_the_lease_refuses_nothing) {
     expect_only_slower({"stalls=1", "stall_time=20000"});
 }

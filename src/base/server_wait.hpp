@@ -43,6 +43,11 @@ public:
         return std::max(deadline, std::min(innermost->limit(), Clock::now() + max_wait_for_slow_store));
     }
 
+    /// A driver calls this for each reply that it gets while it logs in.
+    static void login_was_answered() noexcept {
+        if (innermost) innermost->on_login_reply(Clock::now());
+    }
+
     void trust_server(Clock::time_point seen) noexcept {
         trusted_until_ = std::max(trusted_until_, seen + trust_in_busy_server);
     }
@@ -58,6 +63,8 @@ protected:
     ~ServerWait() { innermost = outer_; }
 
 private:
+    virtual void on_login_reply(Clock::time_point) noexcept {}
+
     static inline thread_local ServerWait* innermost = nullptr;
 
     ServerWait* const outer_;

@@ -66,7 +66,8 @@ void renewal(const Checked& c, Found& found) {
 
 void budget(const Checked& c, Found& found) {
     const auto& op = c.operation;
-    if (!has_lease(op) || op.budget < op.lease || !meant_for_this_lease(c, "budget-millis")) return;
+    if (!has_lease(op) || op.budget < op.lease || op.budget == default_budget) return;
+    if (!meant_for_this_lease(c, "budget-millis")) return;
     found.push_back({{"budget-millis", "lock-expire-millis"},
                      {"the time budget (" + millis(op.budget) +
                           ") must be shorter than the lease (lock-expire-millis, " + millis(op.lease) + ")",

@@ -31,6 +31,8 @@ struct Extension {
 
 enum class StoreDetails : std::uint8_t { automatic, always, never };
 
+inline constexpr std::chrono::milliseconds default_budget{3'000};
+
 /// The resolved settings of one operation.
 struct OperationSettings {
     std::string operation;
@@ -96,7 +98,7 @@ struct OperationSettings {
     std::vector<std::string> unknown_exceptions;
     OnStoreFailure on_store_failure = OnStoreFailure::deny;
     bool fail_open = true;
-    std::chrono::milliseconds budget{3'000};  ///< resolved: shorter than the lease
+    std::chrono::milliseconds budget = default_budget;  ///< resolved: shorter than the lease
     bool waits_for_slow_store = false;  ///< resolved: claims and marks wait beyond `budget` for a store that is alive
 
     // limits and snapshots

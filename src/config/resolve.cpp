@@ -233,12 +233,11 @@ private:
     void bend() {
         op_.lease_max = std::max(op_.lease_max, op_.lease);
         op_.renew_interval = std::max(std::chrono::milliseconds{1}, std::min(op_.renew_interval, op_.lease / 3));
-        if (op_.mode != Mode::mark && op_.budget >= op_.lease) op_.budget = op_.lease / 2;
-        if (layer("budget-millis") == Layer::built_in && op_.mode != Mode::mark)
+        const bool has_default_budget = op_.budget == default_budget;
+        if (op_.mode != Mode::mark && (has_default_budget || op_.budget >= op_.lease))
             op_.budget = std::min(op_.budget, op_.lease / 2);
         // After a long wait, a short retention could have ended for the request that this one repeats.
-        op_.waits_for_slow_store = layer("budget-millis") == Layer::built_in &&
-                                   op_.on_store_failure == OnStoreFailure::deny &&
+        op_.waits_for_slow_store = has_default_budget && op_.on_store_failure == OnStoreFailure::deny &&
                                    op_.retention >= std::chrono::minutes(1);
         op_.local_cache = std::min(op_.local_cache, op_.retention);
         if (op_.mode != Mode::atomic) op_.claim = Claim::before;

@@ -30,11 +30,12 @@ struct SessionWatch::State {
     struct Report {
         Deadline asked, answered;
         std::vector<BusySession> sessions;
+        Deadline reachable_since{};  ///< before that, a statement may have waited in a pooler
 
         /// A message may hold several statements, so the one that runs can be younger than the message.
         const BusySession* find_statement(Deadline sent) const {
             const auto found = std::ranges::find_if(sessions, [&](const BusySession& session) {
-                return session.age >= (asked - sent - age_resolution) / 2 &&
+                return session.age >= (asked - std::max(sent, reachable_since) - age_resolution) / 2 &&
                        session.age <= answered - sent + 2 * age_resolution;
             });
             return found == sessions.end() ? nullptr : &*found;
@@ -47,6 +48,7 @@ struct SessionWatch::State {
         Deadline sent;
         std::shared_ptr<const void> token;  ///< see `ServerWait::leave_unanswered`
         std::unique_ptr<Unanswered> connection;
+        bool is_lost = false;  ///< it cannot recover
     };
 
     /// Has the thread ask the server for as long as it exists.
@@ -69,24 +71,49 @@ struct SessionWatch::State {
         std::list<Deadline>::iterator entry_;
     };
 
+    /// Notes the replies to the spare's login.
+    class LoginListener final : public base::ServerWait {
+    public:
+        LoginListener(State& state, Deadline started) noexcept : state_(state), started_(started) {}
+        bool has_heard() const noexcept { return has_heard_; }
+
+        Deadline limit() const noexcept override { return {}; }
+        void server_is_busy(Deadline, Deadline, const base::SlowCause&) override {}
+        std::shared_ptr<const void> leave_unanswered() override { return nullptr; }
+
+    private:
+        void on_login_reply(Deadline) noexcept override {
+            has_heard_ = true;
+            const std::lock_guard lock(state_.mutex);
+            state_.only_logins_since = state_.only_logins_since.value_or(started_);
+        }
+
+        State& state_;
+        const Deadline started_;
+        bool has_heard_ = false;
+    };
+
     State(OpenSpare open, bool extends) : open_spare(std::move(open)), extends_waits(extends) {}
 
     const OpenSpare open_spare;
     const bool extends_waits;
     const unsigned generation = base::process_generation();
-    std::atomic<bool> has_kept{false};
+    std::atomic<bool> has_kept{false}, has_recovered{false};
 
     std::mutex mutex;
     std::condition_variable changed;
-    std::list<Deadline> waiting;           ///< when each statement that a thread waits for was sent
-    std::list<Kept> kept;                  ///< only the watching thread removes one
-    std::shared_ptr<const Report> report;  ///< null unless the last question was answered
+    std::list<Deadline> waiting;   ///< when each statement that a thread waits for was sent
+    std::list<Kept> kept;          ///< only the watching thread removes one
+    std::optional<Report> report;  ///< empty unless the last question was answered
+    /// Since then the server has replied to logins, and has answered no question.
+    std::optional<Deadline> only_logins_since;
+    std::list<Kept> recovered;
     bool running = false, stopping = false;
     std::thread thread;
 
-    // Only the watching thread uses these two.
+    // Only the watching thread uses these.
     Ask spare;
-    Deadline spare_opened{};
+    Deadline spare_opened{}, reachable_since{};
 
     /// Requires `mutex`. If no thread can be started, every wait ends at its deadline.
     void start() noexcept {
@@ -122,7 +149,8 @@ struct SessionWatch::State {
             changed.notify_all();
             changed.wait_for(lock, ask_interval, [this] { return stopping; });
         }
-        report = nullptr;
+        report.reset();
+        only_logins_since.reset();
         running = false;
         const Ask closed = std::exchange(spare, nullptr);
         lock.unlock();
@@ -131,9 +159,10 @@ struct SessionWatch::State {
     Result<Report> ask(Deadline oldest) {
         const Deadline now = Clock::now();
         const bool is_stale = now - spare_opened >= spare_lifetime && now - oldest >= spare_lifetime;
-        if (!spare || is_stale) {
+        const bool logs_in = !spare || is_stale;
+        if (logs_in) {
             // A full server refuses the new connection. The old one then stays.
-            auto opened = open_spare(now + (spare ? max_ask_time : max_connect_time));
+            auto opened = open_spare(now + max_connect_time);
             spare_opened = Clock::now();
             if (!opened && !spare) return std::move(opened).error();
             if (opened) spare = *std::move(opened);
@@ -142,50 +171,95 @@ struct SessionWatch::State {
         auto sessions = spare(asked + max_ask_time);
         if (sessions) return Report{asked, Clock::now(), *std::move(sessions)};
         spare = nullptr;
-        return std::move(sessions).error();
+        // Only a login tells a pooler that waits from a server that is gone.
+        return logs_in ? Result<Report>(std::move(sessions).error()) : ask(oldest);
     }
 
-    /// Asks the server, and closes the kept connections whose statements have ended.
+    /// Asks the server, and ends the wait of the kept connections whose statements have ended.
     void check(Deadline oldest) {
+        const Deadline started = Clock::now();
+        LoginListener listener(*this, started);
         auto answer = ask(oldest);
-        // The kept connections may be what fills the server, and no other can take their place.
+        const Deadline now = Clock::now();
+        recover_kept();
         const bool is_full = !answer && answer.error().code().ends_with("-connections");
-        const auto latest = answer ? std::make_shared<const Report>(*std::move(answer)) : nullptr;
         std::list<Kept> ended;  // closed after the unlock
         const std::lock_guard lock(mutex);
-        report = latest;
+        if (answer && only_logins_since && now - *only_logins_since >= ask_interval && !report) reachable_since = now;
+        if (answer) answer->reachable_since = reachable_since;
+        report = answer ? std::optional(*std::move(answer)) : std::nullopt;
+        const bool only_logins = !report && (is_full || listener.has_heard());
+        only_logins_since = only_logins ? std::optional(only_logins_since.value_or(started)) : std::nullopt;
         for (auto next = kept.begin(); next != kept.end();) {
             const auto one = next++;
-            if (latest ? !latest->shows_end_of(one->sent) : !is_full && !one->connection->has_reply()) continue;
-            if (!is_full) one->connection->has_ended();
+            const bool has_failed = one->is_lost || (one->use != Use::requests && one->connection->has_reply());
+            const bool has_ended = report ? report->shows_end_of(one->sent) : has_failed;
+            // The kept connections may be what fills the server, and no other can take their place.
+            const bool must_make_room = is_full && now - one->sent >= base::max_wait_for_slow_store;
+            if (!has_ended && !must_make_room) continue;
+            if (has_ended) one->connection->has_ended();
             ended.splice(ended.end(), kept, one);
         }
         has_kept = !kept.empty();
     }
 
-    std::shared_ptr<const Report> last_report() {
-        const std::lock_guard lock(mutex);
-        return report;
+    /// Makes the kept connections that have their replies available again.
+    void recover_kept() {
+        std::unique_lock lock(mutex);
+        for (auto next = kept.begin(); next != kept.end();) {
+            const auto one = next++;
+            if (one->use != Use::requests || one->is_lost || !one->connection->has_reply()) continue;
+            lock.unlock();
+            one->is_lost = !one->connection->recover(Clock::now() + max_ask_time);
+            if (!one->is_lost) one->token = nullptr;
+            lock.lock();
+            if (one->is_lost) continue;
+            recovered.splice(recovered.end(), kept, one);
+            has_recovered = true;
+        }
     }
 
-    /// Tells this thread's ServerWait if the server is running that statement.
-    bool confirm_busy(const Report* seen, Deadline sent) const {
-        const BusySession* session = seen && seen->asked >= sent ? seen->find_statement(sent) : nullptr;
+    /// True if the server has answered a question since `sent`, and does not run that statement.
+    bool shows_end_of(Deadline sent) {
+        const std::lock_guard lock(mutex);
+        return report && report->shows_end_of(sent);
+    }
+
+    /// Returns why the statement is unanswered, or nothing if the server is not known to be slow.
+    std::optional<base::SlowCause> cause_of_delay(Deadline sent, Deadline now) {
+        const std::lock_guard lock(mutex);
+        if (report && report->asked >= sent) {
+            const BusySession* const session = report->find_statement(sent);
+            if (!session) return std::nullopt;
+            const auto first = std::ranges::find_if(report->sessions, &BusySession::explains_others);
+            return (first == report->sessions.end() ? *session : *first).cause;
+        }
+        if (!only_logins_since || now - *only_logins_since < ask_interval ||
+            now - sent >= base::max_wait_for_slow_store)
+            return std::nullopt;
+        return base::SlowCause{
+            "the server replies to logins, but does not say what it is running",
+            "check whether a pooler is paused or full, and whether the server has a free connection"};
+    }
+
+    /// Tells this thread's ServerWait if the server is slow with that statement. What the server has said last holds
+    /// until the next question has ended.
+    bool confirm_busy(Deadline sent) {
+        const Deadline now = Clock::now();
+        const auto cause = cause_of_delay(sent, now);
         base::ServerWait* const wait = base::ServerWait::current();
-        if (!session || !wait) return session != nullptr;
-        const auto first = std::ranges::find_if(seen->sessions, &BusySession::explains_others);
-        wait->server_is_busy(sent, seen->answered, (first == seen->sessions.end() ? *session : *first).cause);
-        if (extends_waits) wait->trust_server(seen->answered);
+        if (!cause || !wait) return cause.has_value();
+        wait->server_is_busy(sent, now, *cause);
+        if (extends_waits) wait->trust_server(now);
         return true;
     }
 
     /// The same for the oldest statement of any thread.
     bool confirm_busy() {
         std::unique_lock lock(mutex);
-        const auto seen = report;
         const auto oldest = oldest_statement();
         lock.unlock();
-        return oldest && confirm_busy(seen.get(), *oldest);
+        return oldest && confirm_busy(*oldest);
     }
 };
 
@@ -202,13 +276,10 @@ SessionWatch::~SessionWatch() {
 SessionWatch::End SessionWatch::await_slow(Deadline sent, Deadline deadline,
                                            const std::function<bool(Deadline)>& is_ready) {
     const State::Waiting waiting(*state_, sent);
-    for (std::shared_ptr<const State::Report> seen;;) {
-        if (auto latest = state_->last_report(); latest != seen) {
-            seen = std::move(latest);
-            state_->confirm_busy(seen.get(), sent);
-        }
+    for (;;) {
+        state_->confirm_busy(sent);
         const Deadline now = Clock::now(), until = base::ServerWait::extended(deadline);
-        if (now >= until) return seen && seen->shows_end_of(sent) ? End::dead : End::unanswered;
+        if (now >= until) return state_->shows_end_of(sent) ? End::dead : End::unanswered;
         if (!is_ready(std::min(until, now + State::look_interval))) continue;
         // The statements that follow get time too.
         if (auto* const wait = base::ServerWait::current(); wait && state_->extends_waits)
@@ -227,8 +298,19 @@ void SessionWatch::keep(Use use, Deadline sent, std::unique_ptr<Unanswered> conn
     state_->has_kept = true;
 }
 
+std::unique_ptr<SessionWatch::Unanswered> SessionWatch::take_recovered() {
+    if (!state_->has_recovered || state_->generation != base::process_generation()) return nullptr;
+    const std::lock_guard lock(state_->mutex);
+    if (state_->recovered.empty()) return nullptr;
+    auto connection = std::move(state_->recovered.front().connection);
+    state_->recovered.pop_front();
+    state_->has_recovered = !state_->recovered.empty();
+    return connection;
+}
+
 Result<void> SessionWatch::admit(Use use, Deadline deadline) {
     const auto has_room = [&] {
+        if (use == Use::requests && !state_->recovered.empty()) return true;
         return std::cmp_less(std::ranges::count(state_->kept, use, &State::Kept::use), State::max_kept);
     };
     while (state_->has_kept) {

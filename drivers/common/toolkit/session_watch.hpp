@@ -26,8 +26,12 @@ struct BusySession {
 /// base::ServerWait). Otherwise the connection is dead. Ages are compared because a pooler or a JDBC driver hides which
 /// session a connection has.
 ///
+/// A server may reply to the spare's login and still not answer the question: the login is slow, the server is full, or
+/// a pooler is paused or full. It then counts as slow too, until the statement is `base::max_wait_for_slow_store` old.
+///
 /// Closing a connection does not end a commit that waits for a standby. So a connection whose caller stops waiting is
-/// kept until its statement has ended, and while two are kept, no other is opened. **Threads**: safe.
+/// kept until its statement has ended, and while two are kept, no other is opened. If its reply arrives, it is used
+/// again, because a full server would give no other. **Threads**: safe.
 class SessionWatch {
 public:
     using Clock = std::chrono::steady_clock;
@@ -51,6 +55,8 @@ public:
         virtual bool has_reply() noexcept = 0;
         /// Called before the destructor if the server is known not to run the statement.
         virtual void has_ended() noexcept {}
+        /// Reads the reply and ends any transaction. Returns true if the connection can be used again.
+        virtual bool recover(Deadline) { return false; }
     };
 
     /// Without `extends_waits`, every wait ends at its deadline.
@@ -67,6 +73,8 @@ public:
         return await_slow(sent, deadline, std::ref(is_ready));
     }
     void keep(Use use, Deadline sent, std::unique_ptr<Unanswered> connection);
+    /// Returns a kept connection that has recovered, or null.
+    std::unique_ptr<Unanswered> take_recovered();
     /// Waits until a connection may be opened. **Errors**: `overloaded` if the server is slow, otherwise `unavailable`.
     Result<void> admit(Use use, Deadline deadline);
     /// For a caller that waits for a connection of a pool: returns `deadline`, or a later time while the server is busy
@@ -88,6 +96,12 @@ struct Watched {
     SessionWatch::Use use = SessionWatch::Use::requests;
 
     Result<void> admit(Deadline deadline) const { return watch ? watch->admit(use, deadline) : Result<void>(); }
+    /// All connections of a watch have the same type.
+    template <class Connection>
+    std::unique_ptr<Connection> take_recovered() const {
+        if (!watch || use != SessionWatch::Use::requests) return nullptr;
+        return std::unique_ptr<Connection>(static_cast<Connection*>(watch->take_recovered().release()));
+    }
 };
 
 }  // namespace nebis::driver

@@ -83,8 +83,10 @@ void StatementMonitor::join(MYSQL* handle) {
     if (!mysql_client_register_plugin(handle, ours) &&
         mysql_client_find_plugin(handle, name, connection_plugin) != ours)
         return;
-    mysql_optionsv(handle, MARIADB_OPT_USERDATA, name, this);
+    take_over(handle);
     mysql_optionsv(handle, MARIADB_OPT_CONNECTION_HANDLER, name);
 }
+
+void StatementMonitor::take_over(MYSQL* handle) noexcept { mysql_optionsv(handle, MARIADB_OPT_USERDATA, name, this); }
 
 }  // namespace nebis::mysql

@@ -14,6 +14,8 @@ class StatementMonitor {
 public:
     /// Call this before `handle` connects. The monitor must outlive the handle.
     void join(MYSQL* handle);
+    /// Replaces the monitor of a connected handle.
+    void take_over(MYSQL* handle) noexcept;
     void body_begins() noexcept {
         listening_ = rows_only_ = true;
         named_ = false;

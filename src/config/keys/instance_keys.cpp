@@ -46,7 +46,8 @@ std::vector<Row> store_rows() {
          .about = "Timeout for opening a connection. After it, requests that need the connection are handled according "
                   "to `on-store-failure`. Requests do not wait for a connection of their own: they are queued and "
                   "batched, and wait for at most `budget-millis`. `atomic` handlers use a separate pool that the "
-                  "application owns; see the driver's `connection-wait-millis`.",
+                  "application owns; see the driver's `connection-wait-millis`. A login to a single address of "
+                  "PostgreSQL or MySQL may take longer while the server keeps replying.",
          .too_low = "a database with a slow login is treated as unavailable",
          .too_high = "requests spend their whole budget on a database that does not respond"},
         {.path = "lock.driver",

@@ -458,8 +458,8 @@ std::vector<Row> operation_rows() {
          .about =
              "The maximum time that a call spends in Nebis, excluding the handler and waiting for another attempt. "
              "Each store call may use half of the remaining time, which leaves time to read back and to record the "
-             "result. It must be shorter than the lease. If it is not set, it is at most half of the lease, and a "
-             "claim or a mark waits up to 30 s for a store that is slow but alive. That longer wait does not apply "
+             "result. It must be shorter than the lease. At its default value, it is at most half of the lease, and "
+             "a claim or a mark waits up to 30 s for a store that is slow but alive. That longer wait does not apply "
              "with `on-store-failure: allow`, or with a retention under a minute.",
          .too_low = "a brief delay in the store causes 503 responses",
          .too_high = "callers wait that long in an outage"},

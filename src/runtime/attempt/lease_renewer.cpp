@@ -234,7 +234,8 @@ bool LeaseRenewer::apply_replies(Round& round) {
             } else {
                 // Only the owner's own transaction locks the row, so a locked row counts as renewed.
                 metrics_.lease_margin.observe(row->execution->lease_left(now));
-                const std::int64_t lease_end = schedule_.renewed(row->slot, millis_of(round.started), row->asked);
+                const std::int64_t sent = millis_of(std::max(round.started, row->job->sent));
+                const std::int64_t lease_end = schedule_.renewed(row->slot, sent, row->asked);
                 row->execution->prolong(Clock::time_point(milliseconds(lease_end)));
             }
         }

@@ -127,6 +127,7 @@ struct BatchQueue::State {
     unsigned idle_workers = 0;
     unsigned workers = 0;
     bool stopping = false;
+    bool urgent_went_last = false;
     Deadline inline_banned_until{};
     Deadline next_sweep = Deadline::max();
     std::vector<std::vector<JobPtr>*> in_flight;
@@ -152,7 +153,7 @@ struct BatchQueue::State {
     bool idle_for(const Job& job) {
         if (depth > 1 || busy + depth >= options.slots) return false;
         if (depth == 0) return true;
-        const Job& other = *next_group()->front();
+        const Job& other = *first_filled_group()->front();
         return !other.blocks && !other.sink && other.key() != job.key();
     }
 
@@ -192,12 +193,35 @@ struct BatchQueue::State {
         }
     }
 
-    std::deque<JobPtr>* next_group() {
-        if (options.urgent < max_kinds && !waiting[options.urgent].empty()) return &waiting[options.urgent];
-        std::deque<JobPtr>* oldest = nullptr;
-        for (auto& group : waiting)
-            if (!group.empty() && (!oldest || group.front()->order < oldest->front()->order)) oldest = &group;
-        return oldest;
+    std::deque<JobPtr>* first_filled_group() {
+        const auto group = std::ranges::find_if(waiting, [](const auto& jobs) { return !jobs.empty(); });
+        return group == waiting.end() ? nullptr : &*group;
+    }
+
+    bool is_urgent(const Job& job) const { return options.group[job.kind()] == options.urgent; }
+    bool locks_row(const Job& job) const { return (options.locks_row >> job.kind() & 1U) != 0; }
+
+    bool awaits_row(const Job& job) const {
+        if (in_flight.empty() || !locks_row(job) || is_urgent(job) || !job.store_is_slow()) return false;
+        return std::ranges::any_of(in_flight, [&](const auto* batch) {
+            return std::ranges::any_of(
+                *batch, [&](const JobPtr& sent) { return locks_row(*sent) && sent->key() == job.key(); });
+        });
+    }
+
+    /// Returns the job that starts the next batch, or null if none can be sent now.
+    const Job* next_job() const {
+        if (depth == 0) return nullptr;
+        const Job *urgent = nullptr, *oldest = nullptr;
+        for (const auto& group : waiting) {
+            const auto first = std::ranges::find_if(group, [this](const JobPtr& job) { return !awaits_row(*job); });
+            if (first == group.end()) continue;
+            if (is_urgent(**first))
+                urgent = first->get();
+            else if (!oldest || (*first)->order < oldest->order)
+                oldest = first->get();
+        }
+        return urgent && !(oldest && urgent_went_last) ? urgent : oldest;
     }
 
     /// Lets the callers that were just answered add to the next batch, until `expected` jobs are queued or `patience`
@@ -216,12 +240,19 @@ struct BatchQueue::State {
     void gather(Round& round) {
         auto& [batch, expired, blocked, sorted, jobs, duplicates] = round;
         batch.clear();
-        auto* group = next_group();
-        if (!group) return;
+        const Job* const first = next_job();
+        if (!first) return;
+        urgent_went_last = is_urgent(*first);
+        auto& group = waiting[options.group[first->kind()]];
         const Deadline now = steady_clock::now();
-        while (!group->empty() && batch.size() < options.batch_max && expired.size() < options.batch_max) {
-            JobPtr job = std::move(group->front());
-            group->pop_front();
+        for (auto next = group.begin();
+             next != group.end() && batch.size() < options.batch_max && expired.size() < options.batch_max;) {
+            if (awaits_row(**next)) {
+                ++next;
+                continue;
+            }
+            JobPtr job = std::move(*next);
+            next = group.erase(next);
             --depth;
             if (job->deadline() <= now)
                 expired.push_back(std::move(job));
@@ -337,7 +368,7 @@ struct BatchQueue::State {
             JobPtr job;  // destroyed after the mutex is released
             {
                 const auto lock = base::lock_with_spin(mutex);
-                auto* const group = next_group();
+                auto* const group = first_filled_group();
                 if (!group) return;
                 job.swap(group->front());
                 group->pop_front();
@@ -523,13 +554,13 @@ void BatchQueue::work(const std::shared_ptr<State>& shared) {
     for (;;) {
         ++state.idle_workers;
         state.work_ready.wait(
-            lock, [&] { return state.stopping || state.to_share || (state.depth > 0 && state.busy < state.slots); });
+            lock, [&] { return state.stopping || state.to_share || (state.busy < state.slots && state.next_job()); });
         --state.idle_workers;
         if (state.to_share) {
             state.help(lock);
             continue;
         }
-        if (state.depth == 0 || state.busy >= state.slots) {
+        if (state.busy >= state.slots || !state.next_job()) {
             if (state.stopping) break;
             continue;  // the extra slot has just been taken away
         }
@@ -537,7 +568,7 @@ void BatchQueue::work(const std::shared_ptr<State>& shared) {
         std::size_t expected = 1;
         bool awaited = false;  // several callers were woken and have not yet queued their next jobs
         steady_clock::duration took{};
-        while (std::exchange(awaited, false) || state.depth > 0) {
+        while (std::exchange(awaited, false) || state.next_job()) {
             if (!round.prepare(state.options.batch_max)) {
                 lock.unlock();
                 std::this_thread::sleep_for(memory_retry);
@@ -547,6 +578,8 @@ void BatchQueue::work(const std::shared_ptr<State>& shared) {
             if (expected > 1 || state.depth > 1) state.wait_for_more_jobs(lock, expected, took / patience_divisor);
             state.gather(round);
             expected = round.batch.size();
+            // The end of the last batch may have freed rows for a job of another group.
+            if (state.depth > 0 && !state.stopping) state.wake_worker(shared);
             lock.unlock();
             state.expire(round.expired);
             if (!round.batch.empty()) {

@@ -46,9 +46,13 @@ public:
         std::size_t queue_max = 10'000;
         /// The group of each kind. Kinds of the same group may share a batch.
         std::array<unsigned char, max_kinds> group{0, 1, 2, 3, 4, 5, 6, 7};
-        unsigned urgent = max_kinds;  ///< this group overtakes the others (renewals)
+        unsigned urgent = max_kinds;  ///< this group overtakes the others, but not twice in a row (renewals)
         unsigned always_taken = 0;    ///< a bit for each kind that a full queue still accepts
-        std::string what = "store";   ///< for messages
+        /// A bit for each kind that locks an existing row until its batch has committed. While the store is slow, a job
+        /// of such a kind stays queued until its row is free, because its whole batch would wait for it. Urgent jobs
+        /// do not wait for rows.
+        unsigned locks_row = 0;
+        std::string what = "store";  ///< for messages
         /// Schedules a call of `sweep`, and may be called again with an earlier time. Must not call the queue itself.
         std::function<void(Deadline)> arm = {};
     };

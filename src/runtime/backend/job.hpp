@@ -68,6 +68,7 @@ public:
     std::string_view key() const noexcept { return key_; }
     /// It may be later at the next call.
     Deadline deadline() const noexcept { return signs ? deadline_.current(*signs) : deadline_.first; }
+    bool store_is_slow() const noexcept { return signs && signs->is_slow(std::chrono::steady_clock::now()); }
     const StoreDeadline& limits() const noexcept { return deadline_; }
 
     bool take() noexcept { return exchange_if(State::queued, State::running); }

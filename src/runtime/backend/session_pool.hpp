@@ -5,6 +5,8 @@
 #include "nebis/store.hpp"
 
 #include <atomic>
+#include <chrono>
+#include <condition_variable>
 #include <cstddef>
 #include <memory>
 #include <mutex>
@@ -37,14 +39,39 @@ public:
         return driver_->open(deadline);
     }
 
+    /// Opens none, but waits for one that is given back. Those who wait are served in order. Returns null once
+    /// `keeps_waiting` returns false.
+    std::unique_ptr<Session> await(const auto& keeps_waiting) {
+        std::unique_ptr<Session> session;
+        std::unique_lock lock(mutex_);
+        waiters_.push_back(&session);
+        has_waiters_ = true;
+        for (;;) {
+            if (!session) session.reset(warm_.exchange(nullptr, std::memory_order_acquire));
+            if (!session && !idle_.empty()) {
+                session = std::move(idle_.back());
+                idle_.pop_back();
+            }
+            if (session || !keeps_waiting()) break;
+            handed_over_.wait_for(lock, std::chrono::milliseconds(20));
+        }
+        std::erase(waiters_, &session);
+        has_waiters_ = !waiters_.empty();
+        return session;
+    }
+
     void give_back(std::unique_ptr<Session> session) {
         Session* none = nullptr;
-        if (warm_.compare_exchange_strong(none, session.get(), std::memory_order_release, std::memory_order_relaxed)) {
+        if (!has_waiters_.load(std::memory_order_relaxed) &&
+            warm_.compare_exchange_strong(none, session.get(), std::memory_order_release, std::memory_order_relaxed)) {
             (void)session.release();
             return;
         }
         const std::lock_guard lock(mutex_);
-        idle_.push_back(std::move(session));
+        if (waiters_.empty()) return idle_.push_back(std::move(session));
+        *waiters_.front() = std::move(session);
+        waiters_.erase(waiters_.begin());
+        handed_over_.notify_all();
     }
 
     std::size_t idle() const {
@@ -57,6 +84,9 @@ private:
     std::atomic<Session*> warm_{nullptr};  ///< the last one used; taken without the mutex
     mutable std::mutex mutex_;
     std::vector<std::unique_ptr<Session>> idle_;
+    std::vector<std::unique_ptr<Session>*> waiters_;
+    std::atomic<bool> has_waiters_{false};
+    std::condition_variable handed_over_;
 };
 
 }  // namespace nebis::runtime

@@ -64,6 +64,19 @@ struct Rows {
 
 constexpr unsigned urgent_group = 1;
 constexpr std::chrono::milliseconds slow_commit{250};
+constexpr std::chrono::seconds pause_after_refused_login{1};
+
+/// Counts a session as in use for as long as it exists.
+class InUse {
+public:
+    explicit InUse(std::atomic<unsigned>& count) noexcept : count_(count) { ++count_; }
+    ~InUse() { --count_; }
+    InUse(const InUse&) = delete;
+    InUse& operator=(const InUse&) = delete;
+
+private:
+    std::atomic<unsigned>& count_;
+};
 
 /// A worker waits for a slow server as long as it takes, so that it needs no other connection. A caller that runs its
 /// own batch waits only as long as it may itself.
@@ -108,6 +121,7 @@ std::shared_ptr<StoreClient> StoreClient::make(std::shared_ptr<Store> store, std
     // An attempt that cannot renew loses its lease, and one that cannot finish becomes UNKNOWN. These jobs are bounded
     // by the number of attempts, because a full queue refuses begins.
     queue.always_taken = 1U << StoreJob::renews | 1U << StoreJob::finishes;
+    queue.locks_row = queue.always_taken;
     client->create_queue(client, std::move(queue), timers);
     return client;
 }
@@ -140,6 +154,11 @@ void StoreClient::Wait::write(Deadline now) {
 void StoreClient::Wait::server_is_busy(Deadline sent, Deadline seen, const base::SlowCause& cause) {
     client_.pace_.busy(sent, seen, cause, client_.reporter_);
     client_.record_success();
+}
+
+void StoreClient::Wait::on_login_reply(Deadline now) noexcept {
+    trust_server(now);
+    client_.pace_.answered(now);
 }
 
 std::shared_ptr<const void> StoreClient::Wait::leave_unanswered() {
@@ -358,6 +377,24 @@ void StoreClient::run_batch(std::span<Job* const> batch) noexcept {
     }
 }
 
+/// If a full or slow server gives no further session, the batch waits for one that is in use.
+Result<std::unique_ptr<StoreSession>> StoreClient::take_session(std::span<Job* const> batch) {
+    const auto can_share = [&] {
+        const auto now = Clock::now();
+        return sessions_in_use_ > 0 && now < next_login_.load() && now < latest_deadline(batch);
+    };
+    for (;;) {
+        if (can_share())
+            if (auto shared = sessions_.await(can_share)) return shared;
+        Wait login(*this, wait_limit(batch));  // its trust in the server ends with the login
+        auto session = sessions_.take(std::min(latest_deadline(batch), Clock::now() + options_.session_wait));
+        if (session || (session.error().kind() != ErrorKind::overloaded && !pace_.is_slow())) return session;
+        next_login_ = Clock::now() + pause_after_refused_login;
+        if (auto shared = sessions_.await(can_share)) return shared;
+        if (sessions_in_use_ == 0 || Clock::now() >= latest_deadline(batch)) return session;
+    }
+}
+
 /// Sets `sent` just before the requests go to the driver.
 void StoreClient::send(std::span<Job* const> batch, bool& sent) {
     Wait wait(*this, wait_limit(batch));
@@ -374,12 +411,13 @@ void StoreClient::send(std::span<Job* const> batch, bool& sent) {
     Deadline until = failure_recent_until_.load(std::memory_order_acquire);
     if (until != Deadline{} && until < deadline && !base::process_was_paused(taken, until))
         failure_recent_until_.compare_exchange_strong(until, deadline);
-    auto session = sessions_.take(std::min(deadline, taken + options_.session_wait));
+    auto session = take_session(batch);
     if (!session) {
         record_result(false, false, &session.error(), deadline);
         for (Job* job : batch) job->fail(session.error());
         return;
     }
+    const InUse in_use(sessions_in_use_);
     StoreSession& store = **session;
     if (!clock_.known()) {
         const auto requested = Clock::now();
@@ -444,6 +482,7 @@ void StoreClient::send(std::span<Job* const> batch, bool& sent) {
     }
     finishes.gather(finish_jobs);
     renews.gather(renew_jobs);
+    for (Job* job : renew_jobs) static_cast<StoreJob*>(job)->sent = started;
     finds.gather(find_jobs);
     if (!begin_jobs.empty() || !finish_jobs.empty() || !renew_jobs.empty()) wait.write(started);
     sent = true;

@@ -41,7 +41,7 @@ public:
     bool unanswered() const noexcept { return !answered && (out.index() == 0 || out.valueless_by_exception()); }
 
     StoreMillis latest_not_after = 0;                         ///< for a begin; 0: only the job's deadline limits it
-    Deadline sent{};                                          ///< for a begin: when it went to the driver
+    Deadline sent{};                                          ///< for a begin or a renewal: when it went to the driver
     bool answered = false;                                    ///< for `others`, which set no `out`
     const telemetry::StoreOp op = telemetry::StoreOp::other;  ///< the metric label of `others`
     std::variant<BeginRequest, FinishRequest, RenewRequest, FindRequest, Other> in;
@@ -82,6 +82,8 @@ public:
         std::shared_ptr<const void> leave_unanswered() override;
 
     private:
+        void on_login_reply(Deadline now) noexcept override;
+
         StoreClient& client_;
         const Deadline limit_;
         std::optional<Deadline> write_sent_;
@@ -159,6 +161,7 @@ private:
     void count_failure(const Error* cause, Clock::time_point now, Deadline deadline) override;
     void record_result(bool ok, bool wrote, const Error* cause, Deadline deadline);
     void run_batch(std::span<Job* const> batch) noexcept override;
+    Result<std::unique_ptr<StoreSession>> take_session(std::span<Job* const> batch);
     void send(std::span<Job* const> batch, bool& sent);
 
     const std::string data_source_;
@@ -170,6 +173,8 @@ private:
     const std::shared_ptr<RecoveryGrace> grace_ = std::make_shared<RecoveryGrace>(Clock::now());
     StorePace pace_;
     std::atomic<bool> has_extra_session_{false};  ///< commits are no longer slow, so the next batch closes its session
+    std::atomic<unsigned> sessions_in_use_{0};
+    std::atomic<Deadline> next_login_{};  ///< until then, batches share the sessions that exist
     LockedRecords locked_records_;
     std::atomic<bool> stopping_{false};
     /// If the last call failed, the time until which that failure counts as recent. Otherwise the epoch.

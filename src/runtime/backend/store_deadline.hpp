@@ -13,6 +13,11 @@ namespace nebis::runtime {
 struct SignsOfLife {
     std::atomic<Deadline> answered{};  ///< it answered a statement
     std::atomic<Deadline> busy{};      ///< it said that it is working on an unanswered one
+
+    bool is_slow(Deadline now, Deadline::duration within = base::trust_in_busy_server) const noexcept {
+        const Deadline last = busy.load(std::memory_order_relaxed);
+        return last != Deadline{} && now < last + within;
+    }
 };
 
 /// A deadline that moves while the store is alive. Each sign of life after `since` moves it, up to `limit`. Without

@@ -20,8 +20,8 @@ public:
     /// See `base::ServerWait::server_is_busy`. Logs a long wait, at most twice a minute.
     void busy(Deadline sent, Deadline seen, const base::SlowCause& cause, const ClientMetrics& reporter);
     /// True if the server is working on a statement that it has not answered.
-    bool is_slow(Deadline now = Clock::now()) const noexcept { return was_busy(now, base::trust_in_busy_server); }
-    bool was_slow_lately(Deadline now) const noexcept { return was_busy(now, std::chrono::seconds(10)); }
+    bool is_slow(Deadline now = Clock::now()) const noexcept { return signs_.is_slow(now); }
+    bool was_slow_lately(Deadline now) const noexcept { return signs_.is_slow(now, std::chrono::seconds(10)); }
     /// Adds the cause and a next step to an error, if the store is slow.
     Error explain(Error error) const;
 
@@ -35,11 +35,6 @@ public:
     }
 
 private:
-    bool was_busy(Deadline now, Clock::duration within) const noexcept {
-        const Deadline busy = signs_.busy.load(std::memory_order_relaxed);
-        return busy != Deadline{} && now < busy + within;
-    }
-
     SignsOfLife signs_;
     std::atomic<Clock::duration> last_write_{}, write_before_{};
     mutable std::mutex mutex_;

@@ -140,7 +140,7 @@ protocol::Event Call::lost_job(Error error) {
         case Action::Kind::enter: return entered(std::move(error));
         case Action::Kind::begin: {
             const bool unavailable = error.code() == store_away;
-            if (!unavailable && ctx_.store().pace().is_slow()) ctx_.store().begin_failed(error);
+            if (!unavailable) ctx_.store().begin_failed(error);
             return not_begun(std::move(error), unavailable);
         }
         case Action::Kind::find: return failed(Event::Kind::find_failed, std::move(error));

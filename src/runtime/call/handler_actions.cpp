@@ -238,7 +238,7 @@ AtomicReport Call::transact(const Action& action) {
         };
     Execution execution(execution_state());
     const bool waits = ctx_.settings().waits_for_slow_store;
-    const StoreClient::Wait wait(ctx_.store(), waits ? Clock::now() + ctx_.settings().lease_max : Deadline{});
+    StoreClient::Wait wait(ctx_.store(), waits ? Clock::now() + ctx_.settings().lease_max : Deadline{});
     return guard_thread_exit([&] { return runner_.run_in_transaction(claim, execution, options_.end_turn); });
 }
 

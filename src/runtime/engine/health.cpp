@@ -47,7 +47,8 @@ Health Core::health() const {
     // A probe gets the time budget of a request, so a slow backend that still serves requests counts as available.
     const config::Settings& settings = context()->settings;
     const Deadline now = std::chrono::steady_clock::now(), first = now + settings.defaults.budget;
-    const Deadline limit = settings.where.contains("budget-millis") ? first : now + base::max_wait_for_slow_store;
+    const Deadline limit =
+        settings.defaults.budget == config::default_budget ? now + base::max_wait_for_slow_store : first;
     const auto check = [&](auto& client, const auto& deadline) {
         if (is_unavailable(client.state())) unavailable.insert(client.reporter().name());
         client.probe(deadline);

@@ -12,7 +12,8 @@ nebis_test(sql_sealed_test SOURCES sealed_sql_test.cpp LINK nebis_test_sql Nebis
            LABELS integration kill TIMEOUT 300 TOGETHER)
 nebis_test(sql_admin_test SOURCES admin_sql_test.cpp LINK nebis_test_sql Nebis::mysql Nebis::postgres
            LABELS integration kill TIMEOUT 300 TOGETHER)
-nebis_test(sql_slow_store_test SOURCES slow_store_sql_test.cpp LINK nebis_test_sql nebis_faultproxy
+nebis_test(sql_slow_store_test SOURCES slow_setups_sql_test.cpp slow_store_sql_test.cpp
+           LINK nebis_test_sql nebis_test_postgres nebis_test_mariadb nebis_faultproxy
            LABELS integration kill TIMEOUT 300 TOGETHER)
 nebis_test(sql_crash_test SOURCES crash_test_sql_test.cpp LINK nebis_test_sql Nebis::sqlite LABELS integration kill TIMEOUT 300)
 # The kills come first, because they fork.

@@ -13,6 +13,7 @@
 #include <atomic>
 #include <future>
 #include <map>
+#include <optional>
 #include <thread>
 #include <vector>
 
@@ -28,7 +29,12 @@ protected:
     /// Twice the three that the manual names for an instance.
     static constexpr int max_sessions = 6;
 
-    void TearDown() override { end_stall(); }
+    void TearDown() override {
+        end_stall();
+        order_.reset();
+        engine_.reset();
+        if (other_client_) limit_connections(database().either("-1", "0"));
+    }
 
     static SqlServer& database() {
         static std::map<std::string, std::unique_ptr<SqlServer>> servers;
@@ -58,6 +64,18 @@ protected:
     void end_stall() {
         if (std::exchange(stalled_, false)) database().server().resume(standby());
     }
+
+    /// The user has no free connection, even if the engine closes its own.
+    void fill_server() {
+        other_client_ = database().store_with({}, table_)->open(std::chrono::steady_clock::now() + seconds(30)).value();
+        limit_connections("1");
+    }
+    void limit_connections(const std::string& limit) const {
+        admin_->run(
+            database().either("ALTER ROLE app CONNECTION LIMIT ", "ALTER USER nebis WITH MAX_USER_CONNECTIONS ") +
+            limit);
+    }
+    faultproxy::FaultProxy& proxy() { return proxy_ ? *proxy_ : proxy_.emplace(database().server().port()); }
 
     Handler counting() {
         return {[this](const Request&, Execution&) { return ++runs_, made; }};
@@ -98,6 +116,8 @@ protected:
     const std::string table_ = RecordTable::fresh_name();
     const std::unique_ptr<SqlSession> admin_ = database().session();
     testkit::LogLines log_;
+    std::optional<faultproxy::FaultProxy> proxy_;
+    std::unique_ptr<StoreSession> other_client_;
     SqlDatabase pool_;
     std::atomic<int> runs_{0};
     std::unique_ptr<Engine> engine_;
@@ -208,16 +228,51 @@ TEST_P(SlowSqlStore, atomic_handlers_wait_for_their_commits_and_for_the_pool) {
 }
 
 TEST_P(SlowSqlStore, a_silent_connection_to_a_living_server_is_replaced) {
-    faultproxy::FaultProxy proxy(database().server().port());
-    open("scheduler-enabled: false", {.address = proxy.address()});
+    open("scheduler-enabled: false", {.address = proxy().address()});
     ASSERT_EQ(send("first").get().outcome, Outcome::fresh);
-    proxy.lose_next_reply(faultproxy::After::keep);
+    proxy().lose_next_reply(faultproxy::After::keep);
     EXPECT_EQ(send("key").get().outcome, Outcome::fresh) << "it would be refused after the longest wait";
-    EXPECT_EQ(proxy.counts().lost_replies, 1U);
+    EXPECT_EQ(proxy().counts().lost_replies, 1U);
     EXPECT_THAT(log_.text(), testing::Not(HasSubstr("the store is slow")));
     EXPECT_EQ(runs_, 2);
-    order_.reset();
-    engine_.reset();
+}
+
+TEST_P(SlowSqlStore, requests_wait_on_a_server_without_a_free_connection) {
+    open("scheduler-enabled: false");
+    ASSERT_TRUE(eventually([&] { return send("first").get().outcome == Outcome::replayed; }));
+    fill_server();
+    stall();
+    std::vector<std::future<Answer>> answers(10);
+    for (std::size_t i = 0; i < answers.size(); ++i) answers[i] = send("key-" + std::to_string(i));
+    most_sessions_until_a_commit_has_waited(seconds(4));
+    EXPECT_TRUE(std::ranges::all_of(answers, is_waiting));
+    end_stall();
+    for (auto& answer : answers) EXPECT_EQ(answer.get().outcome, Outcome::fresh);
+}
+
+TEST_P(SlowSqlStore, a_connection_outlasts_a_pause_of_the_network_if_the_server_would_give_no_other) {
+    open("scheduler-enabled: false, budget-millis: 1000", {.address = proxy().address()});
+    ASSERT_TRUE(eventually([&] { return send("first").get().outcome == Outcome::replayed; }));
+    fill_server();
+    proxy().black_hole(true);
+    int sent = 0;
+    const auto send_next = [&] { return send("key-" + std::to_string(sent++)).get().outcome; };
+    EXPECT_TRUE(eventually([&] { return send_next(), sent >= 3 && !health_of(*engine_).ready; }));
+    proxy().black_hole(false);
+    EXPECT_TRUE(eventually([&] { return send_next() == Outcome::fresh; })) << log_.text();
+}
+
+TEST_P(SlowSqlStore, a_login_may_take_longer_than_the_wait_for_a_connection_if_the_server_keeps_replying) {
+    open("scheduler-enabled: false", {.address = proxy().address()});
+    ASSERT_TRUE(eventually([&] { return send("first").get().outcome == Outcome::replayed; }));
+    proxy().set(faultproxy::Way::to_client, {.delay = milliseconds(200)});
+    proxy().cut();
+    stall();
+    auto answer = send("key");
+    most_sessions_until_a_commit_has_waited(seconds(4));
+    EXPECT_TRUE(is_waiting(answer));
+    end_stall();
+    EXPECT_EQ(answer.get().outcome, Outcome::fresh) << log_.text();
 }
 
 TEST_P(SlowSqlStore, the_log_names_the_transaction_of_a_lost_client_that_locks_a_record) {

@@ -7,7 +7,6 @@
 #include "tls.hpp"
 #include "toolkit/password_file.hpp"
 
-#include <fcntl.h>
 #include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -39,34 +38,28 @@ bool needs_tcp(const Place& place) {
     return place.host == "localhost" && (place.port != MARIADB_PORT || ::access(MARIADB_UNIX_ADDR, F_OK) != 0);
 }
 
-class UnansweredSocket final : public driver::SessionWatch::Unanswered {
-public:
-    /// Takes the connection away from the client library, whose descriptor is left with a socket that has no peer.
-    explicit UnansweredSocket(int descriptor) noexcept : socket_(::fcntl(descriptor, F_DUPFD_CLOEXEC, 0)) {
-        const int unconnected = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-        if (unconnected < 0) return;
-        ::dup3(unconnected, descriptor, O_CLOEXEC);
-        ::close(unconnected);
-    }
-    ~UnansweredSocket() override {
-        if (socket_ >= 0) ::close(socket_);
-    }
-    UnansweredSocket(const UnansweredSocket&) = delete;
-    UnansweredSocket& operator=(const UnansweredSocket&) = delete;
+int resume_reply(MYSQL* handle, int events) {
+    my_bool failed = 0;
+    return mysql_read_query_result_cont(&failed, handle, events);
+}
 
-    bool has_reply() noexcept override {
-        pollfd one{socket_, POLLIN, 0};
-        return socket_ < 0 || ::poll(&one, 1, 0) > 0;
-    }
+int resume_rows(MYSQL* handle, int events) {
+    MYSQL_RES* rows = nullptr;
+    const int status = mysql_store_result_cont(&rows, handle, events);
+    mysql_free_result(rows);
+    return status;
+}
 
-private:
-    const int socket_;
-};
+int resume_next_reply(MYSQL* handle, int events) {
+    int failed = 0;
+    return mysql_next_result_cont(&failed, handle, events);
+}
 
 }  // namespace
 
 Connection::~Connection() {
     if (inherited()) return;
+    if (unanswered_) abort([this](int events) { return unanswered_(handle_, events); });
     // `mysql_close` sends a quit command, which would block if the server does not read.
     if (spent_) ::shutdown(static_cast<int>(mysql_get_socket(handle_)), SHUT_RDWR);
     mysql_close(handle_);
@@ -93,40 +86,99 @@ bool Connection::wait(int& status, Deadline deadline) {
     }
 }
 
-bool Connection::await_reply(int& status, Deadline deadline) {
-    using End = driver::SessionWatch::End;
-    if (!watched_.watch || (status & MYSQL_WAIT_WRITE) != 0) return wait(status, base::ServerWait::extended(deadline));
-    const Deadline sent = steady_clock::now();
-    try {
-        const End end = watched_.watch->await(sent, deadline, [&](Deadline until) { return wait(status, until); });
-        if (end != End::unanswered) return end == End::answered;
-        const auto socket = static_cast<int>(mysql_get_socket(handle_));
-        watched_.watch->keep(watched_.use, sent, std::make_unique<UnansweredSocket>(socket));
-    } catch (const std::bad_alloc&) {  // the library's call must still be ended
-    }
-    return false;
+/// A library call must run to its end. After the shutdown it fails at once.
+template <class Go>
+void Connection::abort(Go go) noexcept {
+    spent_ = true;
+    ::shutdown(static_cast<int>(mysql_get_socket(handle_)), SHUT_RDWR);
+    while (go(MYSQL_WAIT_READ | MYSQL_WAIT_WRITE) != 0) {}
 }
 
 template <class Go>
 bool Connection::finish(int status, Deadline deadline, Go go) {
-    bool in_time = true;
     while (status != 0) {
-        if (in_time && !await_reply(status, deadline)) {
-            in_time = false;
-            spent_ = true;
-            // The library call must run to its end. After the shutdown it fails at once.
-            ::shutdown(static_cast<int>(mysql_get_socket(handle_)), SHUT_RDWR);
-        }
-        if (!in_time) status &= MYSQL_WAIT_READ | MYSQL_WAIT_WRITE | MYSQL_WAIT_EXCEPT;
+        if (!wait(status, base::ServerWait::extended(deadline))) return abort(go), false;
         status = go(status);
     }
-    return in_time;
+    return true;
+}
+
+template <class Go>
+bool Connection::read(int status, Deadline deadline, Go go, Resume resume) {
+    using End = driver::SessionWatch::End;
+    if (!watched_.watch) return finish(status, deadline, go);
+    for (; status != 0; status = go(status)) {
+        const Deadline sent = steady_clock::now();
+        End end = End::dead;
+        try {
+            end = watched_.watch->await(sent, deadline, [&](Deadline until) { return wait(status, until); });
+        } catch (const std::bad_alloc&) {  // the library's call must still be ended
+        }
+        if (end == End::answered) continue;
+        if (end == End::dead || !hand_to_watch(sent, resume)) abort(go);
+        return false;
+    }
+    return true;
+}
+
+/// Leaves this connection with a handle that is not connected. Returns false if it still has its own.
+bool Connection::hand_to_watch(Deadline sent, Resume resume) noexcept {
+    spent_ = true;
+    MYSQL* const unconnected = mysql_init(nullptr);
+    std::unique_ptr<Connection> kept(unconnected ? new (std::nothrow) Connection(unconnected) : nullptr);
+    if (!kept) return mysql_close(unconnected), false;
+    mysql_options(unconnected, MYSQL_OPT_NONBLOCK, nullptr);
+    std::swap(handle_, kept->handle_);
+    kept->watch_.take_over(kept->handle_);
+    kept->unanswered_ = resume;
+    kept->longest_ = longest_;
+    kept->mariadb_ = mariadb_;
+    kept->galera_ = galera_;
+    kept->was_lent_ = was_lent_;
+    try {
+        kept->user_ = user_;
+        watched_.watch->keep(watched_.use, sent, std::move(kept));
+    } catch (const std::bad_alloc&) {  // it is closed
+    }
+    return true;
+}
+
+bool Connection::has_reply() noexcept {
+    int events = MYSQL_WAIT_READ;
+    return wait(events, Deadline{});
+}
+
+bool Connection::recover(Deadline deadline) {
+    if (was_lent_) return false;  // a body may have changed anything in the session
+    const auto read_on = [&](int status, Resume resume) {
+        return read(
+            status, deadline, [&](int came) { return resume(handle_, came); }, resume);
+    };
+    if (!read_on(MYSQL_WAIT_READ, std::exchange(unanswered_, nullptr))) return false;
+    for (;;) {
+        if (handle_->status == MYSQL_STATUS_GET_RESULT) {
+            MYSQL_RES* rows = nullptr;
+            const int status = mysql_store_result_start(&rows, handle_);
+            mysql_free_result(rows);
+            if (!read_on(status, resume_rows)) return false;
+        }
+        if (mysql_errno(handle_) != 0 || !mysql_more_results(handle_)) break;
+        int failed = 0;
+        if (!read_on(mysql_next_result_start(&failed, handle_), resume_next_reply)) return false;
+    }
+    if (mysql_errno(handle_) != 0) (void)fault();
+    tidy(deadline);
+    return usable();
 }
 
 Result<std::unique_ptr<Connection>> Connection::open(const Options& options, Deadline deadline,
                                                      const driver::Watched& watched) {
     if (auto admitted = watched.admit(deadline); !admitted) return std::move(admitted).error();
     deadline = base::ServerWait::extended(deadline);
+    while (auto recovered = watched.take_recovered<Connection>()) {
+        recovered->watched_ = watched;
+        if (recovered->usable() && recovered->pin(options, deadline)) return recovered;
+    }
     auto places = places_of(options);
     if (!places) return std::move(places).error();
     const driver::UserWatch user(options.current_login);
@@ -141,7 +193,7 @@ Result<std::unique_ptr<Connection>> Connection::open(const Options& options, Dea
         const auto now = steady_clock::now();
         const auto share = (until - now) / static_cast<std::int64_t>(places->size() - i);
         if (share <= share.zero()) break;
-        auto made = open_one(options, (*places)[i], *login, now + share);
+        auto made = open_one(options, (*places)[i], *login, places->size() > 1, now + share);
         if (made) {
             (*made)->user_ = user;
             if (!(*made)->is_tidb()) (*made)->watched_ = watched;
@@ -153,7 +205,7 @@ Result<std::unique_ptr<Connection>> Connection::open(const Options& options, Dea
 }
 
 Result<std::unique_ptr<Connection>> Connection::open_one(const Options& options, const Place& place, const Login& login,
-                                                         Deadline deadline) {
+                                                         bool is_one_of_several, Deadline deadline) {
     static std::once_flag once;
     std::call_once(once, [] { mysql_library_init(0, nullptr, nullptr); });
     MYSQL* const raw = mysql_init(nullptr);
@@ -169,18 +221,30 @@ Result<std::unique_ptr<Connection>> Connection::open_one(const Options& options,
     const auto text_or_null = [](const std::string& text) { return text.empty() ? nullptr : text.c_str(); };
     constexpr unsigned long flags = CLIENT_MULTI_STATEMENTS | CLIENT_FOUND_ROWS | CLIENT_REMEMBER_OPTIONS;
     MYSQL* opened = nullptr;
-    const TlsHandshake handshake(raw, options.tls);
+    const auto note_reply = [&] {
+        if (!is_one_of_several) base::ServerWait::login_was_answered();
+    };
+    bool handshake_timed_out = false;
+    TlsHandshake handshake(raw, options.tls, [&] {
+        int events = MYSQL_WAIT_READ;
+        handshake_timed_out = !made->wait(events, base::ServerWait::extended(deadline));
+        if (!handshake_timed_out) note_reply();
+        return !handshake_timed_out;
+    });
     const int status =
         mysql_real_connect_start(&opened, raw, text_or_null(place.host), login.username.c_str(), login.password.c_str(),
                                  options.database.c_str(), place.port, text_or_null(place.socket), flags);
-    const bool in_time =
-        made->finish(status, deadline, [&](int came) { return mysql_real_connect_cont(&opened, raw, came); });
-    if (!in_time) return connect_error(0, "timed out");
+    const bool in_time = made->finish(status, deadline, [&](int came) {
+        const int next = mysql_real_connect_cont(&opened, raw, came);
+        if ((came & MYSQL_WAIT_READ) != 0 && (next != 0 || opened)) note_reply();
+        return next;
+    });
+    if (!in_time || handshake_timed_out) return connect_error(0, "timed out");
     if (!opened) return connect_error(mysql_errno(raw), mysql_error(raw));
     if (ssl_mode_of(options.tls) >= SslMode::required && !mysql_get_ssl_cipher(raw))
         return connect_error(2026, "the server does not offer TLS");
-    const bool mariadb = mariadb_connection(raw) != 0;
-    if (mysql_get_server_version(raw) < (mariadb ? oldest_mariadb : oldest_mysql))
+    made->mariadb_ = mariadb_connection(raw) != 0;
+    if (mysql_get_server_version(raw) < (made->mariadb_ ? oldest_mariadb : oldest_mysql))
         return Error(ErrorKind::misconfigured, "the MySQL server is too old", {},
                      "use MariaDB 10.6, MySQL 8.0 or TiDB 7.5, or a newer version")
             .with_code("mysql-version");
@@ -250,16 +314,21 @@ Result<Answers> Connection::run(const Script& script, Deadline deadline) {
 Result<void> Connection::exchange(std::string_view sql, Answers& answers, Deadline deadline) {
     const auto timed_out = [] { return lost("timed out while waiting for the answer"); };
     int failed = 0;
-    int status = mysql_real_query_start(&failed, handle_, sql.data(), sql.size());
-    if (!finish(status, deadline, [&](int came) { return mysql_real_query_cont(&failed, handle_, came); }))
+    int status = mysql_send_query_start(&failed, handle_, sql.data(), sql.size());
+    if (!finish(status, deadline, [&](int came) { return mysql_send_query_cont(&failed, handle_, came); }))
         return timed_out();
+    if (failed != 0) return fault();
+    my_bool refused = 0;
+    status = mysql_read_query_result_start(&refused, handle_);
+    const auto read_reply = [&](int came) { return mysql_read_query_result_cont(&refused, handle_, came); };
+    if (!read(status, deadline, read_reply, resume_reply)) return timed_out();
+    if (refused != 0) return fault();
     for (;;) {
         if (failed != 0) return fault();
         MYSQL_RES* rows = nullptr;
         status = mysql_store_result_start(&rows, handle_);
-        const bool in_time =
-            finish(status, deadline, [&](int came) { return mysql_store_result_cont(&rows, handle_, came); });
-        if (!in_time) {
+        const auto read_rows = [&](int came) { return mysql_store_result_cont(&rows, handle_, came); };
+        if (!read(status, deadline, read_rows, resume_rows)) {
             mysql_free_result(rows);
             return timed_out();
         }
@@ -272,8 +341,8 @@ Result<void> Connection::exchange(std::string_view sql, Answers& answers, Deadli
             return fault();
         if (!mysql_more_results(handle_)) return {};
         status = mysql_next_result_start(&failed, handle_);
-        if (!finish(status, deadline, [&](int came) { return mysql_next_result_cont(&failed, handle_, came); }))
-            return timed_out();
+        const auto read_next = [&](int came) { return mysql_next_result_cont(&failed, handle_, came); };
+        if (!read(status, deadline, read_next, resume_next_reply)) return timed_out();
     }
 }
 
@@ -299,6 +368,7 @@ bool Connection::take_back() noexcept {
     const bool whole =
         mysql_get_socket(handle_) != none && handle_->status == MYSQL_STATUS_READY && !mysql_more_results(handle_);
     if (!whole) spent_ = true;
+    if (whole && mysql_get_ssl_cipher(handle_)) make_non_blocking(handle_);  // some calls restore the blocking mode
     return whole && usable();
 }
 

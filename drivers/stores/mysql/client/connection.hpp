@@ -19,14 +19,14 @@ namespace nebis::mysql {
 
 /// One connection. It blocks past a deadline only if its `driver::SessionWatch` finds the server busy. **Threads**: one
 /// at a time.
-class Connection {
+class Connection final : public driver::SessionWatch::Unanswered {
 public:
     static constexpr auto family = driver::ServerFamily::mysql;
 
     /// Connects and applies the session settings that the store's guarantees depend on.
     static Result<std::unique_ptr<Connection>> open(const Options& options, Deadline deadline,
                                                     const driver::Watched& watched = {});
-    ~Connection();
+    ~Connection() override;
     Connection(const Connection&) = delete;
     Connection& operator=(const Connection&) = delete;
 
@@ -48,6 +48,7 @@ public:
     /// Lends the handle to an `atomic` body until `take_back`. The body's calls block.
     MYSQL* lend() noexcept {
         watch_.body_begins();
+        was_lent_ = true;
         return handle_;
     }
     /// False if the body left the connection broken or busy. It is then unusable.
@@ -61,7 +62,7 @@ public:
     const std::vector<std::string>& resets() const noexcept { return resets_; }
     void set_resets(std::vector<std::string> statements) { resets_ = std::move(statements); }
 
-    bool is_mariadb() const noexcept { return mariadb_connection(handle_) != 0; }
+    bool is_mariadb() const noexcept { return mariadb_; }
     bool is_tidb() const noexcept { return tidb_; }
     void mark_as_tidb() noexcept { tidb_ = true; }
     bool is_galera() const noexcept { return galera_; }
@@ -81,18 +82,29 @@ public:
     driver::UserWatch& user() noexcept { return user_; }
 
 private:
+    /// Continues a library call that waits for a reply, and discards what it reads. Returns the call's status.
+    using Resume = int (*)(MYSQL*, int events);
+
     explicit Connection(MYSQL* handle) : handle_(handle) {}
 
+    bool has_reply() noexcept override;
+    bool recover(Deadline deadline) override;
+
+    /// The replies of one of several addresses are no sign of life, because it may be a replica.
     static Result<std::unique_ptr<Connection>> open_one(const Options& options, const Place& place, const Login& login,
-                                                        Deadline deadline);
+                                                        bool is_one_of_several, Deadline deadline);
     Result<void> pin(const Options& options, Deadline deadline);
     /// Waits for the socket events in `status`, and replaces them with those that occurred. False at the deadline.
     bool wait(int& status, Deadline deadline);
-    /// The same for the reply to a statement. The watch may take the socket over.
-    bool await_reply(int& status, Deadline deadline);
     /// Continues a non-blocking library call until it is done. False if the deadline passed and the call was aborted.
     template <class Go>
     bool finish(int status, Deadline deadline, Go go);
+    /// The same for a call that reads a reply. At the deadline, the watch may take the handle over, with `resume`.
+    template <class Go>
+    bool read(int status, Deadline deadline, Go go, Resume resume);
+    bool hand_to_watch(Deadline sent, Resume resume) noexcept;
+    template <class Go>
+    void abort(Go go) noexcept;
     /// Sends one packet and appends the answers to its statements.
     Result<void> exchange(std::string_view sql, Answers& answers, Deadline deadline);
     Error fault();
@@ -108,9 +120,12 @@ private:
     std::size_t longest_ = 0;  ///< the largest packet that the server accepts
     std::vector<std::string> resets_;
     unsigned refusal_ = 0;
+    bool mariadb_ = false;
     bool tidb_ = false;
     bool galera_ = false;
     bool spent_ = false;
+    bool was_lent_ = false;
+    Resume unanswered_ = nullptr;  ///< the call that the watch has taken over
 };
 
 }  // namespace nebis::mysql

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tls.hpp"
 
+#include <fcntl.h>
+
 #include <cstdlib>
 #include <cstring>
 #include <mutex>
@@ -15,7 +17,7 @@ namespace {
 /// From version 3.4 on, libmariadb skips the check of the authority when the check of the name is off.
 constexpr unsigned long first_client_without_ca_only_check = 30400;
 
-thread_local const TlsHandshake* pending_handshake = nullptr;
+thread_local TlsHandshake* pending_handshake = nullptr;
 
 Error bad_tls_settings(std::string message, std::string hint) {
     return Error(ErrorKind::misconfigured, std::move(message), {}, std::move(hint)).with_code("mysql-tls");
@@ -61,23 +63,37 @@ Result<void> prepare_tls(MYSQL* handle, const Tls& tls) {
     return {};
 }
 
-TlsHandshake::TlsHandshake(MYSQL* handle, const Tls& tls) : handle_(handle), tls_(tls) {
-    const SslMode mode = ssl_mode_of(tls);
-    if (mode != SslMode::required && mode != SslMode::verify_ca && tls.server_name.empty()) return;
+void make_non_blocking(MYSQL* handle) noexcept {
+    ::fcntl(static_cast<int>(mysql_get_socket(handle)), F_SETFL, O_NONBLOCK);
+}
+
+TlsHandshake::TlsHandshake(MYSQL* handle, const Tls& tls, std::function<bool()> await_reply)
+    : handle_(handle), tls_(tls), await_reply_(std::move(await_reply)) {
+    if (ssl_mode_of(tls) == SslMode::disabled) return;
     static std::once_flag once;
     std::call_once(once, [] { ma_pvio_register_callback(1, &TlsHandshake::on_transfer); });
     pending_handshake = this;
 }
 
-TlsHandshake::~TlsHandshake() { pending_handshake = nullptr; }
+TlsHandshake::~TlsHandshake() {
+    pending_handshake = nullptr;
+    if (has_begun_) mysql_options(handle_, MARIADB_OPT_IO_WAIT, nullptr);
+}
 
 void TlsHandshake::on_transfer(int is_write, MYSQL* handle, const unsigned char*, std::size_t) {
     // The first packet that a client writes is its request for TLS.
     if (is_write == 0 || pending_handshake == nullptr || pending_handshake->handle_ != handle) return;
-    std::exchange(pending_handshake, nullptr)->adjust_name_check();
+    if (std::exchange(pending_handshake->has_begun_, true)) return;
+    make_non_blocking(handle);
+    mysql_options(handle, MARIADB_OPT_IO_WAIT, reinterpret_cast<const void*>(&TlsHandshake::on_wait));
+    pending_handshake->adjust_name_check();
 }
 
+int TlsHandshake::on_wait(my_socket, my_bool, int) { return pending_handshake->await_reply_() ? 1 : 0; }
+
 void TlsHandshake::adjust_name_check() const {
+    const SslMode mode = ssl_mode_of(tls_);
+    if (mode != SslMode::required && mode != SslMode::verify_ca && tls_.server_name.empty()) return;
     if (!tls_.server_name.empty()) {
         // The library owns this string. A null name fails the check.
         std::free(std::exchange(handle_->host, ::strdup(tls_.server_name.c_str())));

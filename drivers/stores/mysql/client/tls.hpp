@@ -5,6 +5,8 @@
 
 #include <mysql.h>
 
+#include <functional>
+
 namespace nebis::mysql {
 
 /// The mode in effect: `Tls::mode` if it is set, otherwise what `Tls::enabled` means.
@@ -17,7 +19,12 @@ Result<void> check_tls(const Tls& tls);
 /// incomplete or contradict each other.
 Result<void> prepare_tls(MYSQL* handle, const Tls& tls);
 
-/// Applies `ssl-mode` and `tls-server-name` to the handshake that this thread performs while the object lives.
+/// libmariadb leaves its socket in blocking mode. With TLS, even its non-blocking calls would then block, without any
+/// deadline. Its blocking calls work in either mode.
+void make_non_blocking(MYSQL* handle) noexcept;
+
+/// Applies `ssl-mode`, `tls-server-name` and a deadline to the handshake that this thread performs while the object
+/// lives.
 ///
 /// libmariadb has a single switch that demands TLS and also compares the certificate with the host it connected to.
 /// Without that switch it logs in unencrypted if the server offers no TLS. So every mode that demands TLS starts with
@@ -25,17 +32,21 @@ Result<void> prepare_tls(MYSQL* handle, const Tls& tls);
 /// not happen, the strictest check applies.
 class TlsHandshake {
 public:
-    TlsHandshake(MYSQL* handle, const Tls& tls);
+    /// The library does not return during a handshake. It calls `await_reply` instead, which returns false to give up.
+    TlsHandshake(MYSQL* handle, const Tls& tls, std::function<bool()> await_reply);
     ~TlsHandshake();
     TlsHandshake(const TlsHandshake&) = delete;
     TlsHandshake& operator=(const TlsHandshake&) = delete;
 
 private:
     static void on_transfer(int is_write, MYSQL* handle, const unsigned char* bytes, std::size_t size);
+    static int on_wait(my_socket, my_bool is_read, int timeout);
     void adjust_name_check() const;
 
     MYSQL* handle_;
     const Tls& tls_;
+    const std::function<bool()> await_reply_;
+    bool has_begun_ = false;
 };
 
 }  // namespace nebis::mysql

@@ -39,6 +39,10 @@ Result<std::unique_ptr<Connection>> Connection::open(const Options& options, Dea
     deadline = base::ServerWait::extended(deadline);
     const auto places = places_of(options);
     if (!places) return places.error();
+    while (auto recovered = watched.take_recovered<Connection>()) {
+        recovered->watched_ = watched;
+        if (recovered->usable() && recovered->log_in(places->size() > 1, deadline)) return recovered;
+    }
     const driver::UserWatch user(options.current_login);
     const auto parameters = parameters_of(options);
     if (!parameters) return parameters.error();
@@ -72,6 +76,7 @@ Result<std::unique_ptr<Connection>> Connection::open(const Options& options, Dea
             auto made = start(options, *parameters, (*hosts)[j]);
             if (!made) return made;
             (*made)->user_ = user;
+            if (places->size() == 1) (*made)->watched_ = watched;  // behind a pooler, the first query may wait
             const Deadline limit = std::min(deadline, std::chrono::steady_clock::now() + options.connect_timeout);
             if (logs_in(*made, std::min(limit, end_of_share(place_end, hosts->size() - j)), limit)) return made;
         }
@@ -95,23 +100,28 @@ Result<std::unique_ptr<Connection>> Connection::start(const Options& options, Pa
     values.push_back(nullptr);
     PGconn* const raw = PQconnectStartParams(names.data(), values.data(), 0);
     if (!raw) return Error(ErrorKind::unavailable, "out of memory").with_code("postgres-memory");
-    return std::unique_ptr<Connection>(new Connection(raw, options.statement_timeout));
+    std::shared_ptr<PGconn> owner(raw, [process = ::getpid()](PGconn* closed) {
+        if (::getpid() == process) PQfinish(closed);  // see `inherited`
+    });
+    return std::unique_ptr<Connection>(new Connection(std::move(owner), options.statement_timeout));
 }
 
-Result<void> Connection::connect(Deadline deadline) {
+Result<void> Connection::connect(bool reports_replies, Deadline deadline) {
     if (PQstatus(connection_) == CONNECTION_BAD) polling_ = PGRES_POLLING_FAILED;
     while (connecting()) {
-        if (!wait(polling_ == PGRES_POLLING_READING ? POLLIN : POLLOUT, deadline))
+        const bool reads = polling_ == PGRES_POLLING_READING;
+        if (!wait(reads ? POLLIN : POLLOUT, reports_replies ? base::ServerWait::extended(deadline) : deadline))
             return unreachable(server_of(connection_) + " timed out");
         polling_ = PQconnectPoll(connection_);
+        if (reports_replies && reads && polling_ != PGRES_POLLING_FAILED) base::ServerWait::login_was_answered();
     }
     if (polling_ != PGRES_POLLING_OK || PQsetnonblocking(connection_, 1) != 0)
         return connect_error(PQerrorMessage(connection_));
     return {};
 }
 
-Result<void> Connection::log_in(bool must_be_writable, Deadline deadline) {
-    if (auto up = connect(deadline); !up) return up;
+Result<void> Connection::log_in(bool is_one_of_several, Deadline deadline) {
+    if (auto up = connect(!is_one_of_several, deadline); !up) return up;
     if (PQserverVersion(connection_) < 140000)
         return Error(ErrorKind::misconfigured, "the PostgreSQL server is too old", {}, "use version 14 or newer")
             .with_code("postgres-version");
@@ -120,7 +130,7 @@ Result<void> Connection::log_in(bool must_be_writable, Deadline deadline) {
         "current_setting('search_path')",
         deadline);
     if (!session) return surely_not_applied(std::move(session).error());
-    if (must_be_writable && session->bytes(0, 1) != "off")
+    if (is_one_of_several && session->bytes(0, 1) != "off")
         return error_of("25006", server_of(connection_) + " is read-only");
     // A pooler handles the login itself and reports an invented process id, because the client has no fixed backend.
     pooled_ = number_in(session->bytes(0, 0)) != PQbackendPID(connection_);

@@ -65,19 +65,6 @@ struct BinaryParams {
     std::vector<int> lengths, formats;
 };
 
-class UnansweredConnection final : public driver::SessionWatch::Unanswered {
-public:
-    explicit UnansweredConnection(std::shared_ptr<PGconn> connection) : connection_(std::move(connection)) {}
-
-    bool has_reply() noexcept override {
-        pollfd one{PQsocket(connection_.get()), POLLIN, 0};
-        return ::poll(&one, 1, 0) > 0;
-    }
-
-private:
-    std::shared_ptr<PGconn> connection_;
-};
-
 }  // namespace
 
 Error answered(PGresult* result) {
@@ -107,18 +94,29 @@ bool Connection::await_reply(Deadline deadline) {
     const End end = watched_.watch->await(sent, deadline, [this](Deadline until) { return wait(POLLIN, until); });
     if (end == End::answered) return true;
     spent_ = true;
-    if (end == End::unanswered)
-        watched_.watch->keep(watched_.use, sent, std::make_unique<UnansweredConnection>(owner_));
+    if (end == End::dead) return false;
+    std::unique_ptr<Connection> kept(new Connection(owner_, milliseconds(statement_timeout_)));
+    kept->polling_ = PGRES_POLLING_OK;
+    kept->pooled_ = pooled_;
+    kept->user_ = user_;
+    connection_ = nullptr;  // libpq treats that as a broken connection
+    watched_.watch->keep(watched_.use, sent, std::move(kept));
     return false;
 }
 
-Connection::Connection(PGconn* connection, milliseconds statement_timeout)
-    : connection_(connection),
-      owner_(connection,
-             [process = ::getpid()](PGconn* closed) {
-                 if (::getpid() == process) PQfinish(closed);  // see `inherited`
-             }),
-      statement_timeout_(statement_timeout.count()) {
+bool Connection::recover(Deadline deadline) {
+    if (pooled_) return false;  // a pooler has room for clients, and its sessions must not be reset
+    while (PQexitPipelineMode(connection_) != 1 || PQtransactionStatus(connection_) == PQTRANS_ACTIVE) {
+        const auto result = next(deadline);
+        if (!result) return false;
+        PQclear(*result);
+        if (PQstatus(connection_) != CONNECTION_OK || has_passed(deadline)) return false;
+    }
+    return (!in_transaction() || query_alone("ROLLBACK", deadline)) && query_alone("DISCARD ALL", deadline);
+}
+
+Connection::Connection(std::shared_ptr<PGconn> connection, milliseconds statement_timeout)
+    : connection_(connection.get()), owner_(std::move(connection)), statement_timeout_(statement_timeout.count()) {
     PQsetNoticeReceiver(connection_, on_notice, this);
 }
 

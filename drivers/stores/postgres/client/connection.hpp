@@ -8,6 +8,7 @@
 #include "statements.hpp"
 #include "toolkit/user_watch.hpp"
 
+#include <poll.h>
 #include <unistd.h>
 
 #include <initializer_list>
@@ -33,7 +34,7 @@ struct Step {
 /// A direct connection applies its settings once and prepares named statements. Behind a pooler, each transaction may
 /// run in a different server session that is shared with other clients. Each transaction then applies its settings
 /// locally, in the same round trip, and statements are unnamed.
-class Connection {
+class Connection final : public driver::SessionWatch::Unanswered {
 public:
     static constexpr auto family = driver::ServerFamily::postgres;
 
@@ -98,11 +99,15 @@ public:
     driver::UserWatch& user() noexcept { return user_; }
 
 private:
-    Connection(PGconn* connection, std::chrono::milliseconds statement_timeout);
+    Connection(std::shared_ptr<PGconn> connection, std::chrono::milliseconds statement_timeout);
+
+    bool has_reply() noexcept override { return wait(POLLIN, Deadline{}); }
+    bool recover(Deadline deadline) override;
 
     static Result<std::unique_ptr<Connection>> start(const Options& options, Parameters parameters, const Place& place);
     /// If it fails and `connecting` is still true, the deadline has passed and another call can resume the attempt.
-    Result<void> log_in(bool must_be_writable, Deadline deadline);
+    /// The replies of one of several addresses are no sign of life, because it may be a standby.
+    Result<void> log_in(bool is_one_of_several, Deadline deadline);
     bool connecting() const noexcept { return polling_ == PGRES_POLLING_READING || polling_ == PGRES_POLLING_WRITING; }
     Result<void> pin_settings(Deadline deadline);
     static void on_notice(void* self, const PGresult* notice);
@@ -111,7 +116,7 @@ private:
     bool wait(short events, Deadline deadline) const;
     /// The same for the reply to a statement. The watch may take the connection over.
     bool await_reply(Deadline deadline);
-    Result<void> connect(Deadline deadline);
+    Result<void> connect(bool reports_replies, Deadline deadline);
     Result<void> flush(Deadline deadline);
     /// Returns the next result of a statement, or null after the last one.
     Result<PGresult*> next(Deadline deadline);
@@ -127,14 +132,14 @@ private:
     /// True in a forked child. The socket belongs to the parent, so the child must not use it or end its session.
     bool inherited() const noexcept { return ::getpid() != process_; }
 
-    PGconn* connection_;
+    PGconn* connection_;             ///< null once the watch has taken it over
     std::shared_ptr<PGconn> owner_;  ///< shared with the watch while a statement is unanswered
     pid_t process_ = ::getpid();
     PostgresPollingStatusType polling_ = PGRES_POLLING_WRITING;
     bool pooled_ = false;
     Params identity_;
     driver::UserWatch user_;
-    driver::Watched watched_;         ///< set after the login
+    driver::Watched watched_;
     std::string query_settings_;      ///< behind a pooler: the SQL that starts each transaction of `query`
     std::vector<std::string> texts_;  ///< behind a pooler: the statements, indexed by `Sql`
     bool unreplicated_ = false;       ///< the server warned that a commit did not wait for its standby

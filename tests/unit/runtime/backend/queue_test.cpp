@@ -147,6 +147,39 @@ TEST_F(Queue, kinds_share_a_batch_only_within_a_group_and_the_urgent_group_goes_
     EXPECT_EQ(carrier->batches[3], (std::vector<std::string>{"0b", "1a"}));
 }
 
+TEST_F(Queue, the_urgent_group_takes_turns_with_the_others) {
+    BatchQueue queue(carrier, {.batch_max = 1, .urgent = 1});
+    carrier->close();
+    submit(queue, job("first"));
+    ASSERT_TRUE(carrier->wait_batches(1));
+    for (const unsigned kind : {0U, 0U, 1U, 1U, 1U}) submit(queue, job("key", milliseconds(10'000), kind));
+    carrier->open();
+    ASSERT_TRUE(sink->wait(6));
+    EXPECT_EQ(carrier->batches,
+              (std::vector<std::vector<std::string>>{{"0first"}, {"1key"}, {"0key"}, {"1key"}, {"0key"}, {"1key"}}));
+}
+
+TEST_F(Queue, on_a_slow_store_a_job_waits_for_its_row_and_others_overtake_it) {
+    SignsOfLife signs;
+    signs.busy = steady_clock::now() + std::chrono::hours(1);
+    BatchQueue queue(carrier, {.slots = 2, .urgent = 1, .locks_row = 0b11});
+    const auto slow_job = [&](const char* key, unsigned kind) {
+        auto one = job(key, milliseconds(60'000), kind);
+        one->signs = &signs;
+        return one;
+    };
+    carrier->close();
+    submit(queue, slow_job("locked", 1));
+    ASSERT_TRUE(carrier->wait_batches(1));
+    submit(queue, slow_job("locked", 0));
+    submit(queue, slow_job("free", 0));
+    ASSERT_TRUE(carrier->wait_batches(2));
+    EXPECT_EQ(queue.depth(), 1U);
+    carrier->open();
+    ASSERT_TRUE(sink->wait(3));
+    EXPECT_EQ(carrier->batches, (std::vector<std::vector<std::string>>{{"1locked"}, {"0free"}, {"0locked"}}));
+}
+
 /// Else attempts at work would lose their leases, or never write down their ends, because others would like to begin.
 TEST_F(Queue, some_kinds_find_room_in_a_full_queue_too) {
     BatchQueue queue(carrier, {.queue_max = 1, .always_taken = 1U << 2});

@@ -61,11 +61,16 @@ bool waits_for_slow_store(const std::string& settings, Policy policy = testkit::
 TEST(SlowStoreSettings, the_longer_wait_applies_only_on_default_limits) {
     EXPECT_TRUE(waits_for_slow_store(""));
     EXPECT_TRUE(waits_for_slow_store("record-expire-millis: 60000"));
-    for (const char* const settings : {"budget-millis: 3000", "operations: {order: {budget-millis: 3000}}",
+    EXPECT_TRUE(waits_for_slow_store("budget-millis: 3000"));
+    EXPECT_TRUE(waits_for_slow_store("budget-millis: 3000, lock-expire-millis: 2000"));
+    EXPECT_TRUE(waits_for_slow_store("budget-millis: 500, operations: {order: {budget-millis: 3000}}"));
+    for (const char* const settings : {"budget-millis: 2999", "operations: {order: {budget-millis: 4000}}",
                                        "on-store-failure: allow", "record-expire-millis: 59000"})
         EXPECT_FALSE(waits_for_slow_store(settings)) << settings;
     Policy policy = testkit::policy_of("order");
     policy.budget = 3s;
+    EXPECT_TRUE(waits_for_slow_store("", policy));
+    policy.budget = 2s;
     EXPECT_FALSE(waits_for_slow_store("", policy));
 }
 

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+// Requests wait for a living server with TLS, and behind a pooler.
+#include "../../unit/runtime/log_lines.hpp"
+#include "faultproxy/fault_proxy.hpp"
+#include "nebis/nebis.hpp"
+#include "on_sql.hpp"
+#include "support/eventually.hpp"
+#include "support/mariadb_server.hpp"
+#include "support/order_request.hpp"
+#include "support/postgres_server.hpp"
+
+#include <gmock/gmock.h>
+
+#include <csignal>
+#include <functional>
+#include <future>
+#include <vector>
+
+namespace nebis::test {
+namespace {
+
+/// Sends new keys between `hold` and `release`, for longer than their time budget. Returns the log.
+std::string expect_requests_to_wait(std::shared_ptr<Store> store, const std::function<void()>& hold,
+                                    const std::function<void()>& release) {
+    const testkit::LogLines log;
+    Engine::Parts parts;
+    parts.store = std::move(store);
+    parts.options.use_environment = false;
+    parts.log = log.sink();
+    const Engine engine = Engine::make(std::move(parts)).value();
+    const Operation order = engine.operation({.operation = "order", .key = header("Idempotency-Key")}).value();
+    const auto run = [&](const std::string& key) {
+        return engine.run(order, order_request(key), Handler([](const Request&, Execution&) { return made; }));
+    };
+    EXPECT_TRUE(eventually([&] { return run("first").outcome == Outcome::replayed; }));
+
+    hold();
+    std::vector<std::future<Answer>> answers(6);
+    for (std::size_t i = 0; i < answers.size(); ++i)
+        answers[i] = std::async(std::launch::async, run, "key-" + std::to_string(i));
+    EXPECT_TRUE(eventually([&] { return log.hold("the store is slow"); }));
+    EXPECT_EQ(answers.back().wait_for(std::chrono::seconds(4)), std::future_status::timeout);
+    release();
+    for (auto& answer : answers) EXPECT_EQ(answer.get().outcome, Outcome::fresh) << log.text();
+    return log.text();
+}
+
+std::string expect_requests_to_wait_for_replica(Server& servers, const std::string& group,
+                                                std::shared_ptr<Store> store) {
+    const std::string replica = group + "-replica";
+    return expect_requests_to_wait(
+        std::move(store), [&] { servers.pause(replica); }, [&] { servers.resume(replica); });
+}
+
+TEST(SlowStoreWithTls, requests_wait_for_postgres) {
+    PostgresServer servers("postgres-tls-replicated");
+    auto options = servers.options();
+    options.tls = {.enabled = true, .ca_file = servers.ca()};
+    EXPECT_THAT(expect_requests_to_wait_for_replica(servers, "postgres-tls-replicated", postgres::store(options)),
+                testing::HasSubstr("synchronous standby"));
+}
+
+TEST(SlowStoreWithTls, requests_wait_for_mysql) {
+    MariadbServer servers("mysql-tls-replicated");
+    auto options = servers.options();
+    options.tls = {.enabled = true, .ca_file = servers.ca()};
+    EXPECT_THAT(expect_requests_to_wait_for_replica(servers, "mysql-tls-replicated", mysql::store(options)),
+                testing::HasSubstr("semi-synchronous replica"));
+}
+
+TEST(SilentMysqlWithTls, statements_and_handshakes_end_at_their_deadlines) {
+    const MariadbServer server("mariadb-tls");
+    faultproxy::FaultProxy proxy(server.port());
+    auto options = server.options();
+    options.addresses = {proxy.address()};
+    options.tls = {.enabled = true, .ca_file = server.ca()};
+    const auto in = [](int seconds) { return std::chrono::steady_clock::now() + std::chrono::seconds(seconds); };
+    const auto store = mysql::store(options);
+    const auto session = store->open(in(30)).value();
+
+    proxy.set(faultproxy::Way::to_server, {.drop = true});
+    EXPECT_FALSE(session->now(in(1)));
+    const auto opened = store->open(in(1));  // it gets the server's greeting, and nothing more
+    ASSERT_FALSE(opened);
+    EXPECT_EQ(opened.error().kind(), ErrorKind::unavailable);
+    EXPECT_THAT(opened.error().text(), testing::HasSubstr("timed out"));
+}
+
+TEST(SlowPooler, requests_wait_while_it_is_paused) {
+    const PostgresServer servers("postgres-pgbouncer");
+    const auto signal = [&](int number) { return [&, number] { ASSERT_EQ(::kill(servers.pid(), number), 0); }; };
+    const auto pause = [&] {
+        signal(SIGUSR1)();
+        ForeignSession server(servers.address("postgres-pgbouncer-server"));
+        EXPECT_TRUE(eventually(
+            [&] { return server.run("SELECT count(*) FROM pg_stat_activity WHERE usename = 'app'") == "0"; }));
+    };
+    EXPECT_THAT(expect_requests_to_wait(postgres::store(servers.options()), pause, signal(SIGUSR2)),
+                testing::HasSubstr("a pooler is paused or full"));
+}
+
+TEST(SlowPooler, requests_wait_while_it_is_full) {
+    const PostgresServer servers("postgres-pgbouncer");
+    auto options = servers.options();
+    options.database = "single";
+    ForeignSession other(servers.address(), "app", "single");
+    expect_requests_to_wait(
+        postgres::store(options), [&] { other.run("BEGIN"); }, [&] { other.run("COMMIT"); });
+}
+
+}  // namespace
+}  // namespace nebis::test
