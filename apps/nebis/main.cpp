@@ -19,7 +19,7 @@ ExitCode report(const Error& error) {
     if (error.code() == admin_tables_missing) return ExitCode::needs_up;
     if (error.code() == "invalid" || error.code() == "reason-missing" || error.code() == "rows-missing")
         return ExitCode::usage;
-    if (is_refusal(error)) return ExitCode::refused;
+    if (is_refusal(error) || error.code() == "search-incomplete") return ExitCode::refused;
     switch (error.kind()) {
         case ErrorKind::misconfigured: return ExitCode::configuration;
         case ErrorKind::unavailable:

@@ -7,12 +7,15 @@
 #include <string_view>
 #include <vector>
 
-/// Checks of the names that operators type. **Errors**: those of `Admin`.
+/// Look-ups for the commands of operators. **Errors**: those of `Admin`.
 namespace nebis {
 
 /// Returns the record ids that a key, a request id or a record id stands for, by the search index. It also has those
 /// of purged records, until they would have expired.
 Result<std::vector<std::string>> indexed_record_ids(const Admin& admin, std::string_view text);
+
+/// Like `Admin::list`, but without what takes further reads: causes, response statuses and the progress of steps.
+Result<RecordPage> list_briefly(const Admin& admin, const RecordFilter& filter);
 
 /// True if `text` is the record's key, id or own request id. `Admin::search` also returns records that only mention it.
 bool is_name_of(const RecordView& view, std::string_view text);

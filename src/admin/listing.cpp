@@ -164,12 +164,15 @@ Result<RecordPage> Admin::list(const RecordFilter& filter) const {
     if (!fleet) return fleet.error();
     auto page = admin::list_page(*state_, *fleet, filter);
     if (!page) return page;
-    const runtime::NoteStore* notes = fleet->has_notes ? &state_->notes() : nullptr;
-    for (RecordView& view : page->records) {
-        state_->remember(view);
-        if (view.record.status == RecordStatus::unknown && !runtime::add_cause(notes, view)) notes = nullptr;
-    }
+    for (const RecordView& view : page->records) state_->remember(view);
+    runtime::add_causes(fleet->has_notes ? &state_->notes() : nullptr, page->records);
     return page;
+}
+
+Result<RecordPage> list_briefly(const Admin& admin, const RecordFilter& filter) {
+    const auto fleet = admin.state().fleet();
+    if (!fleet) return fleet.error();
+    return admin::list_page(admin.state(), *fleet, filter, admin::Statuses::skipped);
 }
 
 Result<RecordCount> Admin::count(const RecordFilter& filter) const {

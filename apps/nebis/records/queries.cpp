@@ -60,7 +60,7 @@ void note_attempt_times(const Admin& admin, RecordFilter filter) {
     std::size_t count = 0;
     StoreMillis first = INT64_MAX, last = 0;
     do {
-        auto page = admin.list(filter);
+        auto page = list_briefly(admin, filter);
         if (!page) return print_note("note: the records could not be counted: " + page.error().text());
         for (const RecordView& view : page->records) {
             first = std::min(first, view.record.create_time);

@@ -9,9 +9,24 @@
 #include <algorithm>
 #include <array>
 #include <cstdlib>
+#include <iostream>
 #include <utility>
 
 namespace nebis::app {
+namespace {
+
+/// Only the whole table proves that a key never arrived, because the index may lag. A script relies on that proof, and
+/// a person may not want to wait for it.
+bool may_read_whole_table() {
+    if (isatty(STDIN_FILENO) == 0 || isatty(STDERR_FILENO) == 0) return true;
+    std::cerr << "It is not in the search index or among the newest records. Read the whole table? [y/N] ";
+    std::string answer;
+    std::getline(std::cin, answer);
+    answer = CLI::detail::to_lower(CLI::detail::trim_copy(answer));
+    return answer == "y" || answer == "yes";
+}
+
+}  // namespace
 
 std::string operator_name() {
     const passwd* const user = getpwuid(getuid());      // NOLINT(concurrency-mt-unsafe): one thread calls it
@@ -35,6 +50,7 @@ Result<RecordPage> search_everywhere(const Admin& admin, const std::string& text
     };
     RecordPage all;
     do {
+        const bool is_first_page = all.next.empty();
         auto page = admin.search(text, all.next);
         if (!page) return page;
         if (std::ranges::any_of(page->records, is_named)) return page;
@@ -44,6 +60,10 @@ Result<RecordPage> search_everywhere(const Admin& admin, const std::string& text
         }
         all.next = std::move(page->next);
         all.truncated = (page->truncated && !exact) || all.records.size() > enough;
+        if (exact && is_first_page && all.records.empty() && !all.next.empty() && !may_read_whole_table())
+            return Error(ErrorKind::rejected_input, "the record was not found, but only a part of the table was read",
+                         {}, "answer yes, or use `nebis records find`")
+                .with_code("search-incomplete");
         progress.advance(page->scanned);
     } while (!all.next.empty() && !all.truncated);
     all.records.resize(std::min(all.records.size(), enough));

@@ -38,7 +38,7 @@ CLI::App* add_admin_command(CLI::App& parent, const char* name, const char* abou
 std::string operator_name();
 
 /// Returns the records that `text` names, or else up to 50 that mention it, and shows its progress. With `exact`, only
-/// the whole value of a business field counts as a mention.
+/// the whole value of a business field counts as a mention, and a terminal is asked before the table is read.
 Result<RecordPage> search_everywhere(const Admin& admin, const std::string& text, bool exact = false);
 /// Returns the one record that `text` names. With `by_id_only`, a key or a request id is refused.
 Result<RecordView> find_one(const Admin& admin, const std::string& text, bool by_id_only);

@@ -18,6 +18,7 @@
 #include "telemetry/log.hpp"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 namespace nebis::runtime {
@@ -148,15 +149,14 @@ Note cause_note(const telemetry::RecordFeed::Unknown& unknown) {
             cause_retention.count()};
 }
 
-bool add_cause(const NoteStore* notes, RecordView& view) {
+namespace {
+
+void set_cause(RecordView& view, std::span<const Note> notes) {
     const Record& record = view.record;
-    if (view.standing) return true;
-    const auto found = notes ? notes->starting_with(cause_topic, cause_prefix(view.id, record.version), 3)
-                             : Result(std::vector<Note>());
-    if (record.status != RecordStatus::unknown && (!found || found->empty())) return found.has_value();
+    if (record.status != RecordStatus::unknown && notes.empty()) return;
     UnknownCause& cause = view.cause.emplace();
     // The notes are sorted by witness, so the attempt's own comes first.
-    for (const Note& note : found ? *found : std::vector<Note>()) {
+    for (const Note& note : notes) {
         const auto json = note_json::parse(note.text);
         for (const auto& [name, field] : {std::pair{"kind", &cause.kind},
                                           {"exception_type", &cause.exception_type},
@@ -174,7 +174,43 @@ bool add_cause(const NoteStore* notes, RecordView& view) {
     }
     // An attempt that ends sets the end of its lease to the time of that write.
     if (cause.kind.empty()) cause.kind = record.lease_expire_time < record.update_time ? "lost-owner" : "unrecorded";
+}
+
+}  // namespace
+
+bool add_cause(const NoteStore* notes, RecordView& view) {
+    if (view.standing) return true;
+    const auto found = notes ? notes->starting_with(cause_topic, cause_prefix(view.id, view.record.version), 3)
+                             : Result(std::vector<Note>());
+    set_cause(view, found ? std::span(*found) : std::span<const Note>());
     return found.has_value();
+}
+
+// The notes are sorted by record id, which is random. So it reads them in order, a page at a time, and starts each page
+// at the next record that lacks its cause. If a page serves only a few records, the others are cheaper to read singly.
+void add_causes(const NoteStore* notes, std::span<RecordView> views) {
+    constexpr std::size_t page_size = 1'000;
+    constexpr std::ptrdiff_t min_records_of_page = 5;
+    std::multimap<std::string, RecordView*> wanted;
+    for (RecordView& view : views)
+        if (view.record.status == RecordStatus::unknown && !view.standing)
+            wanted.emplace(cause_prefix(view.id, view.record.version), &view);
+    for (auto served = std::ssize(wanted); notes && std::min(served, std::ssize(wanted)) >= min_records_of_page;) {
+        const auto page = notes->get(cause_topic, wanted.begin()->first, wanted.rbegin()->first + "~", page_size);
+        if (!page) {
+            notes = nullptr;
+            break;
+        }
+        for (served = 0; !wanted.empty(); wanted.erase(wanted.begin()), ++served) {
+            const auto& [prefix, view] = *wanted.begin();
+            const auto first = std::ranges::lower_bound(*page, prefix, {}, &Note::name);
+            const auto end = std::ranges::lower_bound(*page, prefix + "~", {}, &Note::name);
+            if (end == page->end() && page->size() == page_size) break;  // the next page may have its notes
+            set_cause(*view, {first, end});
+        }
+    }
+    for (const auto& [prefix, view] : wanted)
+        if (!add_cause(notes, *view)) notes = nullptr;
 }
 
 }  // namespace nebis::runtime

@@ -6,6 +6,7 @@
 #include "telemetry/record_feed.hpp"
 
 #include <cstdint>
+#include <span>
 #include <string_view>
 
 /// What is stored about a record beside the record table: its search entries, and why it is UNKNOWN.
@@ -33,5 +34,7 @@ Note cause_note(const telemetry::RecordFeed::Unknown& unknown);
 /// Sets `view.cause` from the notes, or else from what an UNKNOWN record itself shows. Returns false if the notes
 /// cannot be read; pass null to use the record alone.
 bool add_cause(const NoteStore* notes, RecordView& view);
+/// The same for the UNKNOWN records of a list, in few reads.
+void add_causes(const NoteStore* notes, std::span<RecordView> views);
 
 }  // namespace nebis::runtime
