@@ -31,6 +31,42 @@ class Records(GatewayTest):
         self.service.handler = self.service.create
         return eventually(lambda: self.json("records", "list", "--status", "unknown"), "the unknown record")[0]
 
+    def test_a_reader_that_makes_the_log_grow_is_named(self):
+        self.gateway.stop()
+        self.start(routes={"pay": route()}, store="sqlite", top={"scheduler_interval_millis": 100})
+        file, cause = self.folder / "records.db", "keeps a read transaction open"
+        with closing(sqlite3.connect(file)) as reader, closing(sqlite3.connect(file, timeout=30)) as writer:
+            reader.executescript("BEGIN; SELECT count(*) FROM idempotent_record")
+            self.assertNotIn(cause, self.nebis("doctor").stderr)
+            writer.executescript("PRAGMA synchronous = OFF; CREATE TABLE traffic AS SELECT zeroblob(65 << 20)")
+            self.assert_logged(cause)
+            self.assertIn(cause, self.nebis("doctor").stderr)
+            self.assertEqual(self.gateway.log().count(cause), 1)
+
+    def test_a_terminal_is_asked_before_show_reads_the_table(self):
+        self.gateway.stop()
+        self.start(routes={"pay": route()}, store="sqlite", top={"search": {"enabled": False}})
+        self.post("oldest")
+        with closing(sqlite3.connect(self.folder / "records.db", timeout=30)) as database, database:
+            columns = [row[1] for row in database.execute("PRAGMA table_info(idempotent_record)") if row[1] != "id"]
+            changed = {"trace_id": "CAST('k' || value AS BLOB)", "create_time": "create_time + value",
+                       "request_body": "x''"}
+            database.execute(f"""WITH RECURSIVE numbers(value) AS
+                                     (SELECT 1 UNION SELECT value + 1 FROM numbers LIMIT 600)
+                                 INSERT INTO idempotent_record ({", ".join(columns)})
+                                 SELECT {", ".join(changed.get(name, name) for name in columns)}
+                                 FROM idempotent_record, numbers""")
+        keyboard, terminal = pty.openpty()
+        self.addCleanup(os.close, keyboard)
+        self.addCleanup(os.close, terminal)
+        for answer, code in ((b"\n", 4), (b"y\n", 0)):
+            os.write(keyboard, answer)
+            asking = self.spawn([NEBIS, "records", "show", "oldest"], stdin=terminal, stderr=terminal,
+                                stdout=subprocess.DEVNULL)
+            self.assertEqual(asking.wait(), code)
+        self.assertEqual(self.json("records", "show", "oldest")["key"], "oldest")
+        self.nebis("records", "show", "absent", code=1)
+
     def test_retry_gets_the_settled_response(self):
         record = self.lose()
         self.assertEqual((record["operation"], record["status"], record["key"]), ("pay", "unknown", "k1"))

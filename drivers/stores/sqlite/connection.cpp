@@ -15,8 +15,6 @@
 namespace nebis::sqlite {
 namespace {
 
-constexpr const char* settings_of_each_connection = "PRAGMA journal_size_limit = 67108864";
-
 int step_once(Statement& statement, sqlite3* handle, const char* sql) {
     if (!statement.prepared())
         if (const int code = statement.prepare(handle, sql); code != SQLITE_OK) return code;
@@ -60,7 +58,7 @@ Result<std::unique_ptr<Connection>> Connection::open(const Options& options, boo
     sqlite3_db_config(handle, SQLITE_DBCONFIG_TRUSTED_SCHEMA, 0, nullptr);
     if (create && connection->switch_to_write_ahead_log() != SQLITE_OK)
         return error_of(handle, "switch the file to write-ahead logging");
-    if (connection->run(settings_of_each_connection) != SQLITE_OK ||
+    if (connection->run(("PRAGMA journal_size_limit = " + std::to_string(max_idle_log_bytes)).c_str()) != SQLITE_OK ||
         connection->run(options.synchronous == Synchronous::full ? "PRAGMA synchronous = FULL"
                                                                  : "PRAGMA synchronous = NORMAL") != SQLITE_OK)
         return error_of(handle, "read the database file");

@@ -6,6 +6,7 @@
 #include "nebis/sqlite.hpp"
 #include "statement.hpp"
 
+#include <cstdint>
 #include <map>
 #include <memory>
 #include <optional>
@@ -14,6 +15,9 @@
 namespace nebis::sqlite {
 
 class Rows;
+
+/// SQLite's `journal_size_limit`.
+inline constexpr std::uintmax_t max_idle_log_bytes = 64 << 20;
 
 /// One SQLite connection with its prepared statements. A deadline bounds its busy handler.
 class Connection {

@@ -9,6 +9,7 @@
 #include <atomic>
 #include <memory>
 #include <string>
+#include <vector>
 
 namespace nebis::sqlite {
 
@@ -20,6 +21,7 @@ public:
     std::string_view name() const noexcept override { return "sqlite"; }
     StoreTraits traits() const noexcept override;
     Result<void> verify(Deadline deadline) override;
+    std::vector<std::string> cautions() const override;
     Result<void> create_schema(Deadline deadline) override;
     Result<std::unique_ptr<StoreSession>> open(Deadline deadline) override;
     Result<std::unique_ptr<AdminSession>> open_admin(Deadline deadline) override;

@@ -8,6 +8,8 @@
 #include "sql/server_settings.hpp"
 #include "sqlite_store.hpp"
 
+#include <filesystem>
+
 namespace nebis::sqlite {
 namespace {
 
@@ -41,6 +43,18 @@ Result<void> SqliteStore::verify(Deadline deadline) {
     if (auto fits = verify_schema(**connection, table_, file_->now().millis); !fits)
         return in_file(fits.error(), *file_);
     return {};
+}
+
+/// A log that was copied back in full is cut to `max_idle_log_bytes`, so a longer one has a reader that needs its
+/// start.
+std::vector<std::string> SqliteStore::cautions() const {
+    std::error_code failed;
+    const std::string log = std::filesystem::canonical(file_->options().path, failed).string() + "-wal";
+    const std::uintmax_t size = failed ? 0 : std::filesystem::file_size(log, failed);
+    if (failed || size <= max_idle_log_bytes) return {};
+    return {log + " has grown beyond " + std::to_string(max_idle_log_bytes >> 20) +
+            " MiB, which happens while another program keeps a read transaction open, and it grows until the disk is "
+            "full; find that program with `fuser` or `lsof`, and end its transaction"};
 }
 
 Result<void> SqliteStore::create_schema(Deadline deadline) {

@@ -201,6 +201,17 @@ Result<Scheduler::Cleaned> Scheduler::clean(StoreClient& store) {
     return *cleaned;
 }
 
+void Scheduler::log_new_cautions(Table& table) {
+    std::vector<std::string> cautions = table.store->store()->cautions();
+    for (const std::string& caution : cautions)
+        if (std::ranges::count(table.cautions, caution) == 0)
+            table.store->reporter().log().write({.level = telemetry::Level::warn,
+                                                 .message = "a store needs attention",
+                                                 .store = table.store->data_source(),
+                                                 .detail = caution});
+    table.cautions = std::move(cautions);
+}
+
 /// Counts the backlog for metrics. It runs on the schedule, so that a scrape causes no query.
 void Scheduler::count(Table& table) {
     auto counted =
@@ -327,6 +338,7 @@ Scheduler::Clock::time_point Scheduler::tick() {
         if (table->cleanup.may_have_missed_run(wall_millis())) catch_up_with_cleanup(*table);
         if (table->cleanup.due(wall_millis()) && run_keeper(true)) clean_on_schedule(*table);
         if (Clock::now() >= table->next_count) {
+            log_new_cautions(*table);
             count(*table);
             table->next_count = Clock::now() + context_->settings.scheduler.interval;
         }

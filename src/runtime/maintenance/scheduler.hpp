@@ -66,6 +66,7 @@ private:
         std::optional<Backlog> backlog = std::nullopt;                          ///< under `mutex_`
         std::optional<std::vector<Backlog::Open>> ended_leases = std::nullopt;  ///< likewise
         std::vector<Backlog::Open> held_keys = {};                              ///< likewise
+        std::vector<std::string> cautions = store->store()->cautions();         ///< those that are logged
     };
 
     std::vector<std::shared_ptr<Table>> copy_tables();
@@ -85,6 +86,7 @@ private:
     bool clean_spill_files() const;
     void resolve_hooked(StoreClient& store, const Record& record);
     void count(Table& table);
+    static void log_new_cautions(Table& table);
     void loop();
 
     const std::shared_ptr<EngineContext> context_;
