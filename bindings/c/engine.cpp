@@ -222,7 +222,7 @@ void nebis_close(nebis_engine* engine) {
         // New calls are refused first, so that no duplicate claims a key that a cancelled call gives back.
         handle->open->engine.drain(std::chrono::milliseconds(0));
         handle->open->closing.request_stop();
-        handle->open->engine.drain(handle->open->configuration.settings().limits.drain_timeout);
+        handle->open->engine.drain(handle->open->engine.core()->drain_time_left());
         for (auto& [name, operation] : handle->operations) operation.abandoned.reset();
         for (const auto& [name, operation] : handle->operations)
             if (operation.resolver) operation.resolver->close();

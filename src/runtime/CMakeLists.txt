@@ -14,7 +14,7 @@ nebis_core_part(runtime
             call/parts/quota_ticket.cpp call/parts/request_hasher.cpp call/parts/request_snapshot.cpp
             call/parts/observer.cpp call/parts/resume_part.cpp call/parts/step_part.cpp call/parts/unprotected.cpp
             context/handler_checks.cpp context/operation_state.cpp context/previous_key.cpp context/shard_map.cpp
-            context/abandoned_runner.cpp
+            context/abandoned_runner.cpp context/open_claims.cpp backend/refused_writes.cpp
             attempt/provider_key.cpp call/parts/provider_key_part.cpp context/own_rows.cpp
             duplicates/local_cache.cpp duplicates/remote_waiters.cpp duplicates/single_flight.cpp
             engine/backends.cpp engine/core.cpp engine/engine.cpp engine/extension_lookup.cpp engine/fleet_checks.cpp

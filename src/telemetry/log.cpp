@@ -2,6 +2,7 @@
 #include "telemetry/log.hpp"
 
 #include "base/platform/process.hpp"
+#include "telemetry/log_flush.hpp"
 
 #include <condition_variable>
 #include <deque>
@@ -45,14 +46,19 @@ public:
         }
     }
 
+    void flush(std::chrono::milliseconds time) {
+        std::unique_lock lock(shared_->mutex);
+        shared_->delivered.wait_for(lock, time, [this] { return shared_->lines.empty() && !shared_->is_delivering; });
+    }
+
 private:
     using Line = std::pair<Level, std::string>;
     struct Shared {
         std::mutex mutex;
-        std::condition_variable changed;
+        std::condition_variable changed, delivered;
         std::deque<Line> lines;
         std::deque<Line> batch;  ///< Used by the thread. Created here because even an empty deque allocates.
-        bool stopping = false;
+        bool stopping = false, is_delivering = false;
         Clock::time_point give_up = Clock::time_point::max();
     };
 
@@ -68,10 +74,13 @@ private:
             if (shared_->lines.empty()) return;
             auto& batch = shared_->batch;
             batch.swap(shared_->lines);
+            shared_->is_delivering = true;
             lock.unlock();
             for (auto& [level, line] : batch) deliver(level, std::move(line));
             batch.clear();
             lock.lock();
+            shared_->is_delivering = false;
+            shared_->delivered.notify_all();
         }
     }
 
@@ -107,5 +116,9 @@ public:
 
 std::unique_ptr<Log> make_log(LogOptions options) { return std::make_unique<QueuedLog>(std::move(options)); }
 std::unique_ptr<Log> make_silent_log() { return std::make_unique<SilentLog>(); }
+
+void flush(Log& log, std::chrono::milliseconds time) {
+    if (auto* const queued = dynamic_cast<QueuedLog*>(&log)) queued->flush(time);
+}
 
 }  // namespace nebis::telemetry

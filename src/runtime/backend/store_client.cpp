@@ -5,6 +5,7 @@
 #include "base/owner_id.hpp"
 #include "base/resource_errors.hpp"
 #include "nebis/split.hpp"
+#include "runtime/backend/refused_writes.hpp"
 
 #include <algorithm>
 #include <limits>
@@ -12,9 +13,6 @@
 
 namespace nebis::runtime {
 namespace {
-
-/// A full server refuses writes at once and still serves reads, so it causes no time-outs.
-bool is_full(const Error& error) noexcept { return error.code().ends_with("-full"); }
 
 /// For a call whose deadline passed while it was queued or the process was paused. Sending it would count as a failure
 /// of the store.
@@ -189,8 +187,9 @@ StoreClient::NewKeys StoreClient::new_keys() const noexcept {
 void StoreClient::begin_failed(const Error& error) noexcept {
     // These errors concern one record or are momentary.
     const ErrorKind kind = error.kind();
+    is_read_only_.store(refuses_only_writes(error), std::memory_order_relaxed);
     if (kind == ErrorKind::corrupt || kind == ErrorKind::rejected_input || error.code() == shard_moved ||
-        (kind == ErrorKind::overloaded && !is_full(error)))
+        (kind == ErrorKind::overloaded && !refuses_only_writes(error)))
         return;
     const bool is_away = is_outage(error) && !pace_.is_slow();
     last_failure_.store(is_away ? NewKeys::unavailable : NewKeys::refused, std::memory_order_relaxed);
@@ -252,7 +251,7 @@ std::optional<Error> StoreClient::admit(const StoreJob& job, Clock::time_point n
 
 void StoreClient::count_failure(const Error* cause, Clock::time_point now, Deadline deadline) {
     grace_->failed();
-    if ((cause && is_full(*cause)) || pace_.is_slow(now)) return;
+    if ((cause && refuses_only_writes(*cause)) || pace_.is_slow(now)) return;
     if (breaker_.failed(now, deadline)) reporter_.outage_began(cause);
 }
 
@@ -499,6 +498,7 @@ void StoreClient::send(std::span<Job* const> batch, bool& sent) {
         finishes.scatter(finish_jobs);
     }
     if (!begins.in.empty()) {
+        answer_by_reading(store, begins.in, begins.out, deadline);
         called(telemetry::StoreOp::begin, begins);
         begins.scatter(begin_jobs);
     }
@@ -523,13 +523,19 @@ void StoreClient::send(std::span<Job* const> batch, bool& sent) {
         const auto received = Clock::now();
         grace_->waited(taken, received);
         other.answered = true;
-        if (!done && !cause) cause = Error(ErrorKind::unavailable, "store '" + data_source_ + "' failed");
+        // The work does not tell why it failed. Health probes must not open the breaker of a store that can replay.
+        const bool is_full = is_read_only_.load(std::memory_order_relaxed) && failed_begins_ > 0;
+        if (!done && !cause)
+            cause = Error(ErrorKind::unavailable, "store '" + data_source_ + "' failed")
+                        .with_code(is_full ? "store-full" : "");
         reporter_.called(other.op, 1, received - requested, done ? nullptr : &*cause);
         healthy = done && healthy;
     }
     record_result(healthy && (failed == 0 || failed < rows), find_jobs.empty(), cause ? &*cause : nullptr, deadline);
     const bool is_extra = has_extra_session_.load(std::memory_order_relaxed) && has_extra_session_.exchange(false);
-    if (failed == 0 && healthy && !is_extra) sessions_.give_back(*std::move(session));
+    // On a full disk, a new session may not open.
+    const bool is_usable = (failed == 0 && healthy) || (cause && cause->code().ends_with("-full"));
+    if (is_usable && !is_extra) sessions_.give_back(*std::move(session));
 }
 
 }  // namespace nebis::runtime

@@ -168,6 +168,7 @@ private:
     const std::size_t response_limit_;
     std::atomic<std::size_t> failed_begins_{0};
     std::atomic<NewKeys> last_failure_{NewKeys::work};
+    std::atomic<bool> is_read_only_{false};  ///< `refuses_only_writes` holds for the last begin that failed
     StoreClock clock_;
     /// Shared with the driver while it has an unanswered write.
     const std::shared_ptr<RecoveryGrace> grace_ = std::make_shared<RecoveryGrace>(Clock::now());

@@ -199,6 +199,7 @@ Call::Next Call::begin(const Action& action) {
     const BeginRequest request = begin_request(action);
     base::failpoint("before-begin");
     if (ctx_.store().direct()) return begun(ctx_.store().begin(request, to_deadline(action.until), ctx_.now));
+    claim_.open();
     const auto job = std::make_shared<StoreJob>(request, store_deadline(), shared_from_this());
     job->latest_not_after = reserved_until;
     return to_store(job);
@@ -238,7 +239,10 @@ Call::Next Call::begun(Result<BeginOutcome> outcome) {
     const protocol::Millis recovery = recoverable_at(*outcome);
     Event event = make_event(Event::Kind::begun, !ctx_.store().direct());
     apply_begin(event, *outcome);
-    if (event.begin == BeginOutcome::Kind::acquired || event.ours) ctx_.store().begin_worked();
+    if (event.begin == BeginOutcome::Kind::acquired || event.ours)
+        ctx_.store().begin_worked();
+    else if (claim_lost_ == Deadline{})
+        claim_.close();
     event.recoverable_at = recovery;
     event.sent = millis_of(claim_sent_);
     if (recovery != 0) flight_.abandon();  // the wait is longer than the joiners would allow their leader
@@ -486,6 +490,12 @@ Call::Next Call::finish(const Action& action) {
         base::failpoint("before-finish");
     }
     if (!note) flight_.mark_ending();
+    // An `atomic` record that stays open counts as rolled back, so its last write is no loss.
+    if (!note && settings.mode != Mode::atomic) {
+        const auto status = request.response ? std::optional(result_.response().status) : std::nullopt;
+        if (action.what == What::own) claim_.advance({OpenClaims::Stage::recording, action.status, status});
+        if (action.what == What::give_back) claim_.advance({OpenClaims::Stage::unused});
+    }
     const Deadline deadline = to_deadline(action.until);
     if (ctx_.store().direct()) return finished(ctx_.store().finish(request, deadline, ctx_.now));
     return to_store(std::make_shared<StoreJob>(request, store_deadline(), shared_from_this()));
@@ -498,6 +508,7 @@ protocol::Event Call::finished(Result<FinishOutcome> outcome) {
     }
     Event event = make_event(Event::Kind::finished, !ctx_.store().direct());
     event.applied = outcome->applied;
+    if (action_.kind == Action::Kind::finish) claim_.close();
     if (outcome->applied) {
         // If an earlier try had been applied, this one would have found nothing to change.
         count_ambiguous_write(telemetry::Resolved::not_applied);

@@ -67,6 +67,7 @@ Call::~Call() {
     runner_.end_attempt();
     quota_.release();
     flight_.abandon();
+    claim_.close();
     if (in_drain_latch_) ctx_.engine->drain.leave();
     if (options_.done) {  // dropped at shutdown; the caller still gets an answer
         std::exchange(options_.done, nullptr)(answers_.or_fallback([this] {
@@ -467,6 +468,7 @@ void Call::finish_call() {
     runner_.end_attempt();
     quota_.release();
     flight_.complete_after_answer(machine_.version());
+    claim_.give_up(*ctx_.engine->telemetry->log);
     if (std::exchange(in_drain_latch_, false)) ctx_.engine->drain.leave();
 }
 

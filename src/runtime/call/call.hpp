@@ -245,6 +245,7 @@ private:
     Next wait_interrupted();
 
     CallContext ctx_;
+    OpenClaims::Entry claim_{ctx_.engine->claims, *ctx_.operation, ctx_.execution.trace_id};
     CallOptions options_;
     /// A non-blocking call owns its arguments. A blocking call keeps its answer until the caller takes it.
     std::variant<std::monostate, std::pair<Request, Handler>, Answer> owned_;

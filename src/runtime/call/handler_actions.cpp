@@ -91,6 +91,8 @@ protocol::Event Call::refuse_start(Event::Kind kind, Error reason) {
 
 void Call::start_attempt(const Action& action) {
     if (!runner_.start_attempt(action)) return;
+    if (action.unprotected || ctx_.settings().mode == Mode::mark) claim_.close();
+    claim_.advance({OpenClaims::Stage::running});
     // With `claim: inside` there is no lease, and only the insert in the transaction shows whether the handler runs.
     if (action.unprotected || ctx_.rules().claim_inside) return;
     if (ctx_.settings().mode != Mode::mark) runner_.hold_lease(machine_.lease_end(), execution_state());

@@ -8,12 +8,21 @@
 #include <utility>
 
 namespace nebis::runtime {
+namespace {
+
+/// A stop has a deadline, and must not sleep through the return of the store.
+constexpr std::chrono::milliseconds max_pause_in_stop{250};
+
+}  // namespace
 
 // ---- the machine's waits
 
 Call::Next Call::wait(const Action& action) {
     if (action.background) continue_in_background();
-    const Deadline until = to_deadline(action.until);
+    Deadline until = to_deadline(action.until);
+    if (ctx_.engine->drain.closed() &&
+        (machine_.state_name() == "finish_waiting" || machine_.state_name() == "give_back_waiting"))
+        until = std::min(until, ctx_.now + max_pause_in_stop);
     // Only a waiting duplicate watches the store. A pause between retries just runs out.
     const bool for_change = machine_.state_name() == "waiting";
     waits_for_change_.store(for_change, std::memory_order_release);

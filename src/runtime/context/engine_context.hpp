@@ -13,6 +13,7 @@
 #include "runtime/admission/key_filter.hpp"
 #include "runtime/attempt/call_probe.hpp"
 #include "runtime/attempt/lease_renewer.hpp"
+#include "runtime/context/open_claims.hpp"
 #include "runtime/duplicates/local_cache.hpp"
 #include "runtime/duplicates/single_flight.hpp"
 #include "telemetry/telemetry.hpp"
@@ -109,6 +110,7 @@ struct EngineContext {
     LeaseRenewer renewer;
     std::atomic<std::int64_t> attempts{0};  ///< handlers that are running
     DrainLatch drain;
+    OpenClaims claims;
     ProbeSlot probe;
     /// Set at start-up. Returns the registered operation of that name, or null.
     std::function<std::shared_ptr<OperationState>(std::string_view name)> find_operation;

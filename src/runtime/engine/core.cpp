@@ -10,7 +10,9 @@
 #include "nebis/token.hpp"
 #include "runtime/engine/extension_lookup.hpp"
 #include "runtime/reporting/canary.hpp"
+#include "telemetry/log_flush.hpp"
 
+#include <algorithm>
 #include <exception>
 #include <thread>
 #include <utility>
@@ -19,6 +21,18 @@ namespace nebis::runtime {
 namespace {
 
 using std::chrono::milliseconds;
+
+/// The longest that a stop waits for its log.
+constexpr milliseconds max_log_flush{1'000};
+/// After a drain has used up the time, the calls that closing cancels still need a moment to free their keys.
+constexpr milliseconds time_for_cancelled_calls{1'000};
+
+/// The process may end next, so it waits for the lines. Returns the number of open claims.
+std::size_t log_open_claims(EngineContext& context) {
+    const std::size_t open = context.claims.log_all(*context.telemetry->log);
+    if (open > 0) telemetry::flush(*context.telemetry->log, max_log_flush);
+    return open;
+}
 
 /// A `stable` name is the same after a restart, so that the instance recognizes its own records.
 std::string default_instance_name(bool stable) {
@@ -167,7 +181,24 @@ std::vector<std::string> Core::warnings() const {
 
 bool Core::drain(milliseconds timeout) {
     if (inherited()) return false;
-    return context()->drain.close_and_wait(timeout);
+    if (context()->drain.close_and_wait(timeout)) return true;
+    if (timeout <= milliseconds(0)) return false;  // it only refuses new calls, or polls
+    drained_millis_ += timeout.count();
+    log_open_claims(*context());
+    return false;
+}
+
+milliseconds Core::drain_time_left() const noexcept {
+    if (has_given_up_) return milliseconds(0);
+    const milliseconds limit = context()->settings.limits.drain_timeout;
+    return std::clamp(limit + time_for_cancelled_calls - milliseconds(drained_millis_.load()), milliseconds(0), limit);
+}
+
+std::size_t Core::give_up() {
+    if (inherited()) return 0;
+    has_given_up_ = true;
+    context()->drain.close();
+    return log_open_claims(*context());
 }
 
 /// Stops reports, renewals and maintenance first, so that no new jobs reach the clients. Stops the timers last, because
@@ -191,8 +222,8 @@ Core::~Core() {
         base::never_destroy(std::make_shared<const Engine::Parts>(std::move(parts_)));
         return;
     }
-    auto stop = [components = components_, timeout = components_->context->settings.limits.drain_timeout] {
-        components->context->drain.close_and_wait(timeout);
+    auto stop = [components = components_, timeout = drain_time_left()] {
+        if (!components->context->drain.close_and_wait(timeout)) log_open_claims(*components->context);
         components->stop();
     };
     // The last handle may be destroyed in a callback, on one of the threads that `stop` joins. Another thread must then

@@ -9,6 +9,7 @@
 #include "runtime/maintenance/scheduler.hpp"
 #include "runtime/reporting/reporter.hpp"
 
+#include <atomic>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -50,8 +51,12 @@ public:
     prometheus::Collectable& collectable();
     Health health() const;
 
-    /// Refuses new calls and waits for those in progress.
+    /// Refuses new calls and waits for those in progress. If it has waited in vain, it logs their records.
     bool drain(std::chrono::milliseconds timeout);
+    /// How long closing may still wait for calls. Earlier drains count against `limits.drain-timeout-millis`.
+    std::chrono::milliseconds drain_time_left() const noexcept;
+    /// See `detail::give_up`.
+    std::size_t give_up();
 
 private:
     /// Everything that owns a thread. It outlives the Core if another thread has to stop it.
@@ -76,6 +81,8 @@ private:
 
     Engine::Parts parts_;
     std::shared_ptr<Components> components_;
+    std::atomic<std::int64_t> drained_millis_{0};
+    std::atomic<bool> has_given_up_{false};
     mutable std::mutex scraping_;
     std::shared_ptr<prometheus::Collectable> collectable_;
 };

@@ -4,6 +4,7 @@
 #include "config/load.hpp"
 #include "nebis/adapter_setting.hpp"
 #include "nebis/configuration.hpp"
+#include "nebis/detail/give_up.hpp"
 #include "runtime/call/call.hpp"
 #include "runtime/engine/core.hpp"
 #include "runtime/engine/extension_lookup.hpp"
@@ -150,6 +151,7 @@ Result<std::size_t> Engine::clean_now() const {
     return core_->scheduler().clean_now();
 }
 bool Engine::drain(std::chrono::milliseconds timeout) const { return core_->drain(timeout); }
+std::size_t detail::give_up(const Engine& engine) { return engine.core()->give_up(); }
 std::string Engine::metrics() const {
     return core_->inherited() ? "# " + base::forked_error().text() + "\n" : core_->metrics();
 }

@@ -2,7 +2,8 @@
 nebis_test(engines_test
     SOURCES edges_servers_test.cpp expired_rows_servers_test.cpp faults_servers_test.cpp full_server_servers_test.cpp
             health_servers_test.cpp long_handlers_servers_test.cpp one_key_servers_test.cpp storm_servers_test.cpp
-    LINK nebis_test_sql nebis_test_redis nebis_test_http nebis_faultproxy Nebis::redis Nebis::redis_store Nebis::http
+            unwritable_store_servers_test.cpp
+    LINK nebis_test_sql nebis_test_redis nebis_test_http nebis_faultproxy Nebis::redis Nebis::redis_store Nebis::http Nebis::sqlite
     LABELS integration TIMEOUT 300)
 nebis_test_suites(engines_test SUITES EngineFaults LongHandlersOnServers OneKeyOnServers LABELS integration kill TIMEOUT 300)
 # These judge how long callers wait, which a sanitizer's build can't promise, nor a machine that does much else.

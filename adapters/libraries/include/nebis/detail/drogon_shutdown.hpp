@@ -38,7 +38,8 @@ inline bool drain(const Engine& engine) {
     detail::stopping = true;
     // The engine comes last, because a running handler may still call a wrapped function.
     while (detail::running > 0 && steady_clock::now() < deadline) std::this_thread::sleep_for(milliseconds(10));
-    return engine.drain(std::max(ceil<milliseconds>(deadline - steady_clock::now()), milliseconds(0)));
+    // Only a drain that waits logs what is left.
+    return engine.drain(std::max(ceil<milliseconds>(deadline - steady_clock::now()), milliseconds(1)));
 }
 
 namespace detail {

@@ -43,8 +43,8 @@ final class EngineDrain implements SmartLifecycle, ApplicationListener<ContextCl
         running = false;
         // A drain cannot be undone, and a context that is only stopped may be started again.
         if (closing && !engine.isClosed() && !engine.drain(timeout.toMillis())) {
-            LOG.warn("Some @Idempotent methods are still running after {} ms. Their records will be recovered when "
-                    + "their leases expire. To wait longer, raise {}limits.drain-timeout-millis.",
+            LOG.warn("After {} ms, some @Idempotent methods are still running or have not stored their results. The "
+                    + "logger io.nebis.engine names their records. To wait longer, raise {}limits.drain-timeout-millis.",
                     timeout.toMillis(), NebisSettings.PREFIX);
         }
     }

@@ -149,6 +149,24 @@ class OperationTest {
     }
 
     @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void shutdownNamesTheRecordsThatItGivesUp(@TempDir Path folder, CapturedOutput output) throws Exception {
+        var context = Applications.builder(Slow.class).properties(
+                "nebis.idempotent.datasources.primary.url=jdbc:sqlite:" + folder.resolve("records.db"),
+                Applications.CREATE_SCHEMA, Applications.PER_CALLER, "nebis.idempotent.limits.drain-timeout-millis=1")
+                .run();
+        Slow slow = context.getBean(Slow.class);
+        Thread running = new Thread(new FutureTask<>(() -> slow.run("a")));
+        running.start();
+        assertThat(slow.latches().get(0).await(60, TimeUnit.SECONDS)).isTrue();
+        context.close();
+        slow.latches().get(1).countDown();
+        running.join();
+        assertThat(output.getAll()).containsPattern(
+                "gave up on requests that are still running.* operation=slow .*record ids: \\p{XDigit}{16}");
+    }
+
+    @Test
     void shutdownWaitsForRunningMethodsAndRecordsThem(@TempDir Path folder) throws Exception {
         String[] properties = {"nebis.idempotent.datasources.primary.url=jdbc:sqlite:" + folder.resolve("records.db"),
             Applications.CREATE_SCHEMA, Applications.PER_CALLER, "nebis.idempotent.limits.drain-timeout-millis=1m"};
