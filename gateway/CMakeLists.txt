@@ -8,7 +8,7 @@ nebis_library(nebis_gateway STATIC
     proxy/metrics.cpp proxy/protection.cpp proxy/relay.cpp proxy/stripe.cpp proxy/worker.cpp
     proxy/body_budget.cpp proxy/deliveries.cpp
     upstream/balancer.cpp upstream/health_check.cpp upstream/pool.cpp
-    process/file_watch.cpp process/standby.cpp
+    process/exit_timer.cpp process/file_watch.cpp process/notice.cpp process/standby.cpp
     admin/fleet_metrics.cpp admin/server.cpp proxy/dtm.cpp
     outcomes/receipt_wire.cpp outcomes/receipts.cpp outcomes/route_resolver.cpp proxy/receipt_attempt.cpp
     setup/default_route.cpp setup/private_paths.cpp setup/section.cpp upstream/inquiry.cpp

@@ -4,6 +4,7 @@
 #include "admin/server.hpp"
 #include "base/fork.hpp"
 #include "base/platform/memory.hpp"
+#include "nebis/detail/give_up.hpp"
 #include "proxy/acceptor.hpp"
 #include "telemetry/telemetry.hpp"
 #include "upstream/health_check.hpp"
@@ -15,6 +16,16 @@ namespace nebis::gateway {
 namespace {
 
 constexpr std::size_t min_body_memory = 4 << 20;
+
+/// A request that is cut off at the stop's deadline needs one more write, which makes its record UNKNOWN.
+constexpr std::chrono::seconds max_cut_off_time{3};
+constexpr std::string_view reload_failed = "reload failed; keeping the old configuration";
+
+/// True if the same configuration may be accepted later. A server is read-only during a failover.
+bool is_temporary(const Error& error) {
+    return error.kind() == ErrorKind::unavailable || error.kind() == ErrorKind::overloaded ||
+           error.kind() == ErrorKind::maybe_applied || error.code().ends_with("-readonly");
+}
 
 /// One upstream that works is enough, because the requests for it can be served.
 Health readiness_of(const Setup& setup) {
@@ -46,16 +57,29 @@ std::string instance_table(const Setup& setup) {
 struct Gateway::State {
     State(const Configuration& configuration, const Engine& engine) : shared(engine), started_with(configuration) {}
 
-    ~State() {
-        if (!threads.empty()) on_worker(*workers[0], [this] { acceptor.reset(); });
-        for (std::size_t i = 0; i < threads.size(); ++i)
-            workers[i]->loop.inbox()->post([&worker = *workers[i]] { worker.stop(); });
-        threads.clear();
-        acceptor.reset();
-        workers.clear();
-        // The records of requests that were cut off are still to be written. A call that remains may use the pool.
-        shared.hashing->idle_within(std::chrono::seconds(5));
-        if (setup && !setup->engine->drain(std::chrono::seconds(5))) base::never_destroy(shared.blocking);
+    ~State() { stop(); }
+
+    std::size_t stop() {
+        const bool cuts_off = shared.connections > 0;
+        {
+            const std::lock_guard lock(workers_mutex);
+            if (threads.empty()) {
+                acceptor.reset();
+                return 0;
+            }
+            on_worker(*workers[0], [this] { acceptor.reset(); });
+            for (std::size_t i = 0; i < threads.size(); ++i)
+                workers[i]->loop.inbox()->post([&worker = *workers[i]] { worker.stop(); });
+            threads.clear();
+            workers.clear();
+        }
+        using namespace std::chrono_literals;
+        const auto deadline = std::chrono::steady_clock::now() + (cuts_off ? max_cut_off_time : 0s);
+        const Engine engine = *current_setup()->engine;
+        while (!(shared.hashing->idle_within(0ms) && engine.drain(0ms)) && std::chrono::steady_clock::now() < deadline)
+            std::this_thread::sleep_for(10ms);
+        if (!engine.drain(0ms)) base::never_destroy(shared.blocking);  // a call that remains may use the pool
+        return detail::give_up(engine);
     }
 
     /// Returns when `task` has run on that worker's thread.
@@ -70,7 +94,8 @@ struct Gateway::State {
     }
 
     /// `replaced` is the setup whose routes `engine` has, if any.
-    Result<void> apply(const Configuration& configuration, const Engine& engine, const Setup* replaced) {
+    Result<void> apply(const Configuration& configuration, const Engine& engine, const Setup* replaced,
+                       bool without_store = false) {
         auto next = load_setup(configuration);
         if (!next) return std::move(next).error();
         (*next)->demo = demo;
@@ -78,7 +103,8 @@ struct Gateway::State {
         if (!log) return std::move(log).error();
         // The engine may call a resolver as soon as its route is registered.
         for (const auto& upstream : (*next)->upstreams) upstream->balancer = balancer_named(upstream->name);
-        if (auto registered = register_routes(**next, replaced, configuration, engine); !registered) return registered;
+        if (auto registered = register_routes(**next, replaced, configuration, engine, without_store); !registered)
+            return registered;
         shared.access_log.use(*std::move(log));
         health_checks.clear();
         for (const auto& upstream : (*next)->upstreams) {
@@ -91,6 +117,7 @@ struct Gateway::State {
         }
         if (setup->admin) dashboard = setup->dashboard;
         if (admin && setup->admin) admin->reload(setup->dashboard);
+        const std::lock_guard lock(workers_mutex);
         for (const auto& worker : workers) on_worker(*worker, [&] { worker->setup = setup; });
         return {};
     }
@@ -128,6 +155,17 @@ struct Gateway::State {
             .log.write({.level = level, .message = message, .detail = detail, .hint = hint});
     }
 
+    void count_reload(bool applied) {
+        ++(applied ? shared.reloads : shared.failed_reloads);
+        shared.last_reload_succeeded = applied && !is_file_refused;
+    }
+
+    void log_reload(const Configuration& configuration) const {
+        for (const std::string& warning : configuration.warnings())
+            log(telemetry::Level::warn, "configuration", warning);
+        log(telemetry::Level::info, "configuration reloaded");
+    }
+
     void warn_of_restart(const Configuration& configuration) const {
         auto keys = configuration.needs_restart(started_with);
         // The engine keeps these, but the routes read them again.
@@ -143,14 +181,23 @@ struct Gateway::State {
             log(telemetry::Level::warn, "settings need a restart", list, "they keep their old values until then");
     }
 
+    /// A reload that could not be checked against the store.
+    struct Postponed {
+        Configuration configuration;
+        bool is_applied = false;  ///< it changes no route, so only the store's notes are out of date
+    };
+
     Shared shared;
     Configuration started_with;
+    std::optional<Postponed> postponed;
+    bool is_file_refused = false;  ///< the latest file was, whatever becomes of `postponed`
     bool demo = false;
     dashboard::Settings dashboard;   ///< of the last setup that had an admin listener
-    mutable std::mutex setup_mutex;  ///< held to replace `setup`, and to read it on the admin threads
+    mutable std::mutex setup_mutex;  ///< held to replace `setup`, and to read it on other threads
     std::shared_ptr<const Setup> setup;
     SocketAddress bound;
     std::unique_ptr<admin::AdminServer> admin;
+    std::mutex workers_mutex;  ///< held to stop the workers, and by a reload to reach them
     std::vector<std::unique_ptr<Worker>> workers;
     std::unique_ptr<Acceptor> acceptor;  ///< belongs to the first worker's thread
     std::vector<std::jthread> threads, health_checks;
@@ -186,22 +233,41 @@ void Gateway::reload(const Result<Configuration>& configuration) {
     using telemetry::Level;
     State& state = *state_;
     const Engine engine = *state.setup->engine;
-    const Result<void> applied =
+    const Result<void> checked =
         configuration ? state.apply(*configuration, engine, state.setup.get()) : Result<void>(configuration.error());
-    ++(applied ? state.shared.reloads : state.shared.failed_reloads);
-    state.shared.last_reload_succeeded = applied.has_value();
+    const bool lacks_store = configuration && !checked && is_temporary(checked.error());
+    const bool applied = checked || (lacks_store && state.apply(*configuration, engine, state.setup.get(), true));
+    // A bad file changes nothing, so a reload that waits for the store keeps waiting.
+    if (checked) state.postponed.reset();
+    if (lacks_store) state.postponed = {*configuration, applied};
+    state.is_file_refused = !checked && !lacks_store;
+    state.count_reload(applied);
     // This also explains a failure, such as that of a route with a plug-in that was not loaded at start-up.
     if (configuration) state.warn_of_restart(*configuration);
-    if (!applied)
-        return state.log(Level::error, "reload failed; keeping the old configuration", applied.error().text());
-    for (const std::string& warning : configuration->warnings()) state.log(Level::warn, "configuration", warning);
-    state.log(Level::info, "configuration reloaded");
+    if (applied) return state.log_reload(*configuration);
+    state.log(Level::error, reload_failed, checked.error().text(),
+              lacks_store ? "it is tried again until the store is back" : "");
+}
+
+void Gateway::retry_reload() {
+    State& state = *state_;
+    if (!state.postponed) return;
+    const auto [configuration, was_applied] = *state.postponed;
+    const Engine engine = *state.setup->engine;
+    const Result<void> applied = state.apply(configuration, engine, state.setup.get());
+    if (!applied && is_temporary(applied.error())) return;
+    state.postponed.reset();
+    if (applied && was_applied) return;
+    state.count_reload(applied.has_value());
+    if (applied) return state.log_reload(configuration);
+    state.log(telemetry::Level::error, reload_failed, applied.error().text());
 }
 
 Result<void> Gateway::replace_engine(const Configuration& configuration, const Engine& engine) {
     State& state = *state_;
     if (auto applied = state.apply(configuration, engine, nullptr); !applied) return applied;
     state.started_with = configuration;
+    state.postponed.reset();
     if (state.admin) {
         const SocketAddress address = state.admin->address();
         state.admin.reset();
@@ -215,7 +281,8 @@ bool Gateway::watches_files() const noexcept { return state_->setup->watches_fil
 
 std::chrono::milliseconds Gateway::announce_stop() {
     state_->shared.stopping = true;
-    return state_->setup->drain_notice;
+    state_->log(telemetry::Level::info, "stopping", {}, "signal again to cut running requests off");
+    return state_->current_setup()->drain_notice;
 }
 
 std::chrono::milliseconds Gateway::stop_accepting() {
@@ -225,9 +292,14 @@ std::chrono::milliseconds Gateway::stop_accepting() {
         state.acceptor.reset();
     });
     for (const auto& worker : state.workers) State::on_worker(*worker, [&] { worker->drain(); });
-    return state.setup->drain_timeout;
+    return state.current_setup()->drain_timeout;
 }
 
-bool Gateway::drained() const noexcept { return state_->shared.connections == 0; }
+// A drained engine refuses new calls, so it comes after the connections.
+bool Gateway::drained() const {
+    return state_->shared.connections == 0 && state_->current_setup()->engine->drain(std::chrono::milliseconds(0));
+}
+
+std::size_t Gateway::stop() { return state_->stop(); }
 
 }  // namespace nebis::gateway

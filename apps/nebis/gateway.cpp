@@ -7,16 +7,20 @@
 #include "nebis/connections.hpp"
 #include "nebis/gateway_routes.hpp"
 #include "net/signals.hpp"
+#include "process/exit_timer.hpp"
 #include "process/file_watch.hpp"
+#include "process/notice.hpp"
 #include "process/standby.hpp"
 #include "subcommands.hpp"
 
 #include <sys/resource.h>
 
+#include <atomic>
 #include <csignal>
 #include <cstdio>
 #include <future>
 #include <memory>
+#include <semaphore>
 
 namespace nebis::app {
 namespace {
@@ -97,26 +101,48 @@ public:
         return gateway::Gateway::start(configuration, engine, flags_.demo);
     }
 
-    /// Returns at a stop signal, or with an error that would have refused the start if the store had been up.
+    /// Returns at a stop signal, or with an error that would have refused the start if the store had been up. A reload
+    /// may wait for the store, so it runs on another thread, which uses `proxy` until `join` returns.
     Result<void> run(gateway::Gateway& proxy, const gateway::Signals& signals) {
-        for (;;) {
+        reloader_ = std::async(std::launch::async, [this, &proxy] { return keep_reloading(proxy); });
+        while (reloader_.wait_for(std::chrono::seconds(0)) != std::future_status::ready) {
             const int number = signals.wait(std::chrono::seconds(1));
-            if (number == SIGINT || number == SIGTERM) return {};
+            if (number != SIGHUP && number != SIGINT && number != SIGTERM) continue;
+            stopping_ = number != SIGHUP;
+            signalled_.release();
+            if (stopping_) return {};
+        }
+        return reloader_.get();
+    }
+
+    void join() const {
+        if (reloader_.valid()) reloader_.wait();
+    }
+
+private:
+    Result<void> keep_reloading(gateway::Gateway& proxy) {
+        for (bool must_reload = false;;) {
+            if (signalled_.try_acquire_for(std::chrono::seconds(1))) must_reload = true;
+            if (stopping_) return {};
             try {
-                if (number == SIGHUP || (proxy.watches_files() && files_.has_settled_change())) proxy.reload(load());
+                must_reload = must_reload || (proxy.watches_files() && files_.has_settled_change());
+                if (must_reload)
+                    proxy.reload(load());
+                else
+                    proxy.retry_reload();
+                must_reload = false;
                 if (auto tried = try_store(proxy); !tried && !is_outage(tried.error())) return tried;
             } catch (const std::exception& failure) {  // no memory or no thread is left
-                std::fprintf(stderr, "nebis gateway: cannot reload: %s; send SIGHUP to try again\n", failure.what());
+                gateway::print_notice("cannot reload yet: ", failure.what());
             }
         }
     }
 
-private:
     /// Returns `cause` if it must end the start.
     Result<Engine> enter_standby(const Error& cause, Configuration& configuration) {
         standby_ = is_outage(cause) && gateway::may_start_without_store(configuration);
         if (!standby_) return cause;
-        std::fprintf(stderr, "nebis gateway: starting without the store: %s\n", cause.text().c_str());
+        gateway::print_notice("starting without the store: ", cause.text());
         to_open_ = configuration;
         auto loaded = load();
         if (!loaded) return std::move(loaded).error();
@@ -146,13 +172,25 @@ private:
     bool standby_ = false, default_source_is_down_ = false;
     std::optional<Configuration> to_open_, being_opened_;
     std::future<Result<Engine>> opening_;
+    std::counting_semaphore<> signalled_{0};
+    std::atomic<bool> stopping_{false};
+    std::future<Result<void>> reloader_;
 };
 
-void stop_gateway(gateway::Gateway& proxy, const gateway::Signals& signals) {
-    const auto notice = proxy.announce_stop();
-    std::fprintf(stderr, "nebis gateway: stopping; signal again to cut running requests off\n");
-    if (signals.wait_for(notice, [] { return false; }))
-        signals.wait_for(proxy.stop_accepting(), [&] { return proxy.drained(); });
+/// Returns the number of records that are left unfinished. Whatever blocks afterwards, such as a dead store or a log
+/// that nobody reads, the process ends `closing_time` after the drain's deadline.
+std::size_t stop_gateway(gateway::Gateway& proxy, const gateway::Signals& signals) {
+    using Clock = std::chrono::steady_clock;
+    constexpr std::chrono::seconds closing_time{5};
+    Clock::duration unused{};
+    if (signals.wait_for(proxy.announce_stop(), [] { return false; })) {
+        const auto timeout = proxy.stop_accepting();
+        const auto deadline = Clock::now() + timeout;
+        if (signals.wait_for(timeout, [&] { return proxy.drained(); }))
+            unused = std::max(unused, deadline - Clock::now());
+    }
+    gateway::exit_after(std::chrono::ceil<std::chrono::seconds>(unused + closing_time));
+    return proxy.stop();
 }
 
 ExitCode test_gateway(const Configuration& configuration, const Drivers& drivers) {
@@ -199,17 +237,19 @@ ExitCode run_gateway(GatewayFlags flags) {
     if (!proxy) return report(proxy.error());
     const std::string url = (*proxy)->url(), admin_url = (*proxy)->admin_url();
     if (flags.demo)
-        std::fprintf(stderr,
-                     "nebis gateway: send this twice, and the shop places one order:\n"
-                     "  curl -i %s/orders -H 'Idempotency-Key: order-1' -d item=tea\n",
-                     url.c_str());
-    if (!admin_url.empty()) std::fprintf(stderr, "nebis gateway: admin on %s\n", admin_url.c_str());
-    if (const std::string page = (*proxy)->dashboard_url(); !page.empty())
-        std::fprintf(stderr, "nebis gateway: dashboard on %s\n", page.c_str());
-    std::fprintf(stderr, "nebis gateway: listening on %s\n", url.c_str());
+        gateway::print_notice("send this twice, and the shop places one order:\n  curl -i ",
+                              url + "/orders -H 'Idempotency-Key: order-1' -d item=tea");
+    if (!admin_url.empty()) gateway::print_notice("admin on ", admin_url);
+    if (const std::string page = (*proxy)->dashboard_url(); !page.empty()) gateway::print_notice("dashboard on ", page);
+    gateway::print_notice("listening on ", url);
     const auto served = supervisor.run(**proxy, signals);
-    const ExitCode code = served ? ExitCode::done : report(served.error());
-    stop_gateway(**proxy, signals);
+    ExitCode code = stop_gateway(**proxy, signals) > 0 ? ExitCode::unreachable : ExitCode::done;
+    gateway::set_exit_code(static_cast<int>(served ? code : ExitCode::failed));
+    if (!served) {
+        code = report(served.error());
+        gateway::set_exit_code(static_cast<int>(code));
+    }
+    supervisor.join();
     return code;
 }
 
@@ -235,7 +275,8 @@ void add_gateway(CLI::App& app, ExitCode& code) {
         "  nebis gateway --upstream http://127.0.0.1:3000 --data nebis.db\n"
         "  nebis gateway --config nebis.yaml --admin 127.0.0.1:9090\n"
         "  nebis gateway --demo\n\n"
-        "Exit codes: 0 stopped, 2 usage, 5 invalid configuration, 6 store or port unavailable.");
+        "Exit codes: 0 stopped, 2 usage, 5 invalid configuration, 6 store or port unavailable,\n"
+        "also if the stop had to leave results unstored.");
     command->callback([flags, &code] { code = run_gateway(*flags); });
 }
 

@@ -169,7 +169,7 @@ Result<std::shared_ptr<Setup>> load_setup(const Configuration& configuration) {
 }
 
 Result<void> register_routes(Setup& setup, const Setup* replaced, const Configuration& configuration,
-                             const Engine& engine) {
+                             const Engine& engine, bool without_store) {
     std::vector<Policy> policies;
     for (const Route& route : setup.routes) {
         if (!route.protects) continue;
@@ -186,7 +186,8 @@ Result<void> register_routes(Setup& setup, const Setup* replaced, const Configur
                 if (limit->admit(event)) log.write(event);
             });
     }
-    auto operations = detail::reload_routes(engine, configuration, policies, routing_of(setup, replaced));
+    const auto apply = without_store ? detail::keep_routes : detail::reload_routes;
+    auto operations = apply(engine, configuration, policies, routing_of(setup, replaced));
     if (!operations) return std::move(operations).error();
     auto operation = operations->begin();
     for (Route& route : setup.routes) {

@@ -60,7 +60,8 @@ struct Setup {
 /// Reads and checks the gateway's keys and the files that they name.
 Result<std::shared_ptr<Setup>> load_setup(const Configuration& configuration);
 /// Registers the routes' operations, replacing those of the setup `replaced`, which is null at start-up.
+/// `without_store` succeeds only if no route has changed; see `detail::keep_routes`.
 Result<void> register_routes(Setup& setup, const Setup* replaced, const Configuration& configuration,
-                             const Engine& engine);
+                             const Engine& engine, bool without_store = false);
 
 }  // namespace nebis::gateway

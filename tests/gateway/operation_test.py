@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
 """Checking a configuration, signals, the admin listener and the access log."""
 import json
+import os
 import signal
 import socket
 
-from support import NEBIS, GatewayTest, eventually, main, order, route
-from wire import request
+from support import NEBIS, GatewayTest, eventually, free_port, main, order, route
+from wire import PATIENCE, Connection, request
 
 
 class Checking(GatewayTest):
@@ -154,9 +155,9 @@ class Reloading(GatewayTest):
 
 
 class Stopping(GatewayTest):
-    def refuses(self):
+    def refuses(self, port=None):
         with socket.socket() as sock:
-            return sock.connect_ex(("127.0.0.1", self.gateway.port)) != 0
+            return sock.connect_ex(("127.0.0.1", port or self.gateway.port)) != 0
 
     def test_running_requests_finish(self):
         for number in (signal.SIGTERM, signal.SIGINT):
@@ -187,6 +188,32 @@ class Stopping(GatewayTest):
         self.assertEqual(self.gateway.admin("/livez").status, 200)
         self.assert_fresh(self.post())
         self.gateway.stop()
+
+    def test_log_that_nobody_reads(self):
+        port = free_port()
+        self.configure(store="sqlite", listen=f"127.0.0.1:{port}", access_log="stderr")
+        unread, log = os.pipe()
+        self.addCleanup(os.close, unread)
+        self.addCleanup(os.close, log)
+        process = self.spawn([NEBIS, "gateway", "--config", "nebis.yaml"], stderr=log)
+        self.addCleanup(process.kill)
+        self.wait_for_port(port)
+        filler = os.open(f"/proc/self/fd/{log}", os.O_WRONLY | os.O_NONBLOCK)  # the gateway's descriptor still blocks
+        self.addCleanup(os.close, filler)
+        with self.assertRaises(BlockingIOError):
+            while True:
+                os.write(filler, b"\n")
+        gate = self.hold()
+        with Connection(socket.create_connection(("127.0.0.1", port), PATIENCE)) as running:
+            running.send(order())
+            eventually(lambda: self.service.runs, "the request to reach the service")
+            process.terminate()
+            eventually(lambda: self.refuses(port), "the listener to close")
+            gate.set()
+            first = self.assert_fresh(running.response())
+        self.assertEqual(process.wait(PATIENCE), 0)
+        self.start(store="sqlite")
+        self.assert_replay(self.post(), first)
 
     def test_request_that_is_cut_off_becomes_unknown(self):
         self.start(store="sqlite", drain_timeout_millis=200)

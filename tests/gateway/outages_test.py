@@ -1,5 +1,7 @@
 #!/usr/bin/env python3
-"""Late responses, TLS failures, changed files, and a start while the store is down."""
+"""Late responses, TLS failures, changed files, and a start, reload or stop while the store is down."""
+import json
+import signal
 import ssl
 import subprocess
 
@@ -131,6 +133,63 @@ class StoreDown(GatewayTest):
         self.assertEqual(self.gateway.admin("/healthz").body, b"ok\n")
         self.assertEqual(changed.process.wait(PATIENCE), 5, "the changed key rule is still refused")
         self.assert_runs(3)
+
+    def test_a_stop_stores_results_until_its_deadline_and_names_the_rest(self) -> None:
+        top = {"datasources": self.sources, "lock_expire_millis": "60s", "limits": {"drain_timeout_millis": 1}}
+        gate = self.hold()
+        hasty = self.start(top=top, drain_timeout_millis=100, watch_files=False)
+        lost = self.begin("secret-key")
+        [record] = json.loads(self.run_program(NEBIS, "records", "list", "--json").stdout)
+        patient = self.start(top=top, drain_timeout_millis="10m")
+        kept = self.begin()
+        self.postgres("stop")
+        patient.process.terminate()
+        gate.set()
+        first = self.assert_fresh(kept.response())
+        self.assert_fresh(lost.response())
+        kept.close()
+
+        hasty.process.terminate()
+        self.assertEqual(hasty.process.wait(PATIENCE), 6)
+        [line] = [json.loads(line) for line in hasty.log().splitlines() if "gave up" in line]
+        self.assertEqual((line["level"], line["outcome"], line["status"]), ("error", "SUCCESS", 201))
+        self.assertIn(record["id"], line["detail"])
+        self.assertNotIn("secret-key", hasty.log())
+
+        # Without the clients, it tries four times a second. That outlasts every other wait of a stop.
+        failures = 'nebis_finish_failures_total{operation="default"}'
+        eventually(lambda: patient.metric(failures) > 20, "further tries")
+        self.postgres("start")
+        self.assertEqual(patient.process.wait(PATIENCE), 0)
+        self.start(top=top)
+        self.assert_replay(self.post(), first)
+
+    def test_a_reload_applies_at_once_or_when_the_store_is_back(self) -> None:
+        top, moved = {"datasources": self.sources}, self.serve()
+        self.start(top=top, routes={"orders": route()}, watch_files=False)
+        first = self.assert_fresh(self.post())
+        self.postgres("stop")
+        self.configure(top=top, routes={"orders": route()}, watch_files=False, upstream=moved.url)
+        self.assertTrue(self.gateway.reload())
+        self.assert_fresh(self.get())
+        self.assertEqual(moved.runs, 1)
+
+        routes = {"orders": route(), "refunds": route("/refunds")}
+        self.configure(top=top, routes=routes, watch_files=False, upstream=moved.url)
+        self.assertFalse(self.gateway.reload())
+        (self.folder / "nebis.yaml").write_text("nebis: [")  # nobody has asked for this one
+        self.postgres("start")
+        eventually(lambda: self.gateway.log().count("configuration reloaded") == 2, "the second reload")
+        self.assertEqual(self.gateway.metric("nebis_gateway_last_reload_successful"), 1)
+        self.assert_replay(self.post(), first)
+        self.gateway.stop()
+
+        # The store has learned the new address, or it would take this gateway for another service.
+        self.start(top=top, routes=routes, watch_files=False, upstream=moved.url, drain_timeout_millis=100)
+        self.postgres("pause")
+        self.gateway.process.send_signal(signal.SIGHUP)
+        self.gateway.stop()
+        self.postgres("resume")
 
     def test_starts_without_another_data_source(self) -> None:
         self.postgres("stop")

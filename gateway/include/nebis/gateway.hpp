@@ -19,7 +19,7 @@ Result<void> check(const Configuration& configuration, const Drivers& drivers);
 /// The code of the error for a port that cannot be opened.
 inline constexpr const char* cannot_listen = "cannot-listen";
 
-/// **Threads**: use it from one thread. The process must ignore SIGPIPE.
+/// **Threads**: one thread may reload it while another one stops it. The process must ignore SIGPIPE.
 class Gateway {
 public:
     /// Starts serving. `engine` must have been opened from `configuration`. `demo` says that the default upstream is
@@ -37,6 +37,8 @@ public:
     /// Applies a configuration to the requests that start from now on. On an error, or if `configuration` is one, it is
     /// logged and the old configuration stays.
     void reload(const Result<Configuration>& configuration);
+    /// Repeats the last reload that lacked the store, if there is one.
+    void retry_reload();
     bool watches_files() const noexcept;
     /// Replaces a standby engine by the real one, which was opened from `configuration`.
     Result<void> replace_engine(const Configuration& configuration, const Engine& engine);
@@ -45,7 +47,11 @@ public:
     std::chrono::milliseconds announce_stop();
     /// Closes the port and the idle connections, and returns how long the caller should wait for `drained`.
     std::chrono::milliseconds stop_accepting();
-    bool drained() const noexcept;
+    /// True once every request has ended and its result is stored.
+    bool drained() const;
+    /// Cuts off the requests that remain, and takes up to three seconds to record that. Logs the records that are left
+    /// unfinished, and returns their number.
+    std::size_t stop();
 
 private:
     struct State;

@@ -35,4 +35,9 @@ struct Routing {
 Result<std::vector<Operation>> reload_routes(const Engine& engine, const Configuration& configuration,
                                              std::span<const Policy> policies, const Routing& routing);
 
+/// The same without the store, for routes that differ from the replaced ones at most in their upstreams. The store
+/// learns of those at the next `reload_routes`. **Errors**: `unavailable` for any other change.
+Result<std::vector<Operation>> keep_routes(const Engine& engine, const Configuration& configuration,
+                                           std::span<const Policy> policies, const Routing& routing);
+
 }  // namespace nebis::detail

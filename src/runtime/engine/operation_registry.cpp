@@ -146,6 +146,13 @@ Result<OperationRegistry::States> OperationRegistry::replace(const config::Setti
     return states;
 }
 
+std::shared_ptr<OperationState> OperationRegistry::find_unchanged(const config::Settings& global,
+                                                                  const Policy& policy) const {
+    const auto settings = check_operation(global, policy, drivers_, context_.tokens);
+    auto known = find(policy.operation);
+    return settings && known && same_settings(known->settings, *settings) ? known : nullptr;
+}
+
 Result<std::shared_ptr<OperationState>> OperationRegistry::build_unlisted(const config::Settings& global,
                                                                           const Policy& policy) {
     const std::lock_guard one_at_a_time(adding_);

@@ -40,6 +40,8 @@ public:
     /// `arrivals` is empty or has one element for each policy. `reload` is true if requests are already being served.
     Result<States> replace(const config::Settings& global, std::span<const Policy> policies,
                            std::span<const Arrival> arrivals = {}, bool reload = false);
+    /// The registered operation that has exactly these settings, or null.
+    std::shared_ptr<OperationState> find_unchanged(const config::Settings& global, const Policy& policy) const;
     /// Builds an operation for the engine's own use, without registering it.
     Result<std::shared_ptr<OperationState>> build_unlisted(const config::Settings& global, const Policy& policy);
     /// Open a record table or a lock service that no registered operation may need.

@@ -161,7 +161,7 @@ nebis::Result<std::vector<nebis::Operation>> nebis::detail::reload_routes(const 
         return core.notes().starting_with(runtime::routes_topic, general.service + "|", 1'000);
     });
     if (!notes && core.context()->settings.key_rule_guard && !policies.empty() &&
-        routing.routes != routing.replaced_routes)
+        (routing.routes != routing.replaced_routes || runtime::is_outage(notes.error())))
         if (auto checked = runtime::check_unreadable_notes(notes.error()); !checked) return std::move(checked).error();
 
     runtime::RouteHistory history(core.notes(), general.service, routing, notes);
@@ -180,4 +180,19 @@ nebis::Result<std::vector<nebis::Operation>> nebis::detail::reload_routes(const 
                    .message = "the routes could not be stored, so a later edit may hide records",
                    .detail = saved.error().text()});
     return std::vector<Operation>(states->begin(), states->end());
+}
+
+nebis::Result<std::vector<nebis::Operation>> nebis::detail::keep_routes(const Engine& engine,
+                                                                        const Configuration& configuration,
+                                                                        std::span<const Policy> policies,
+                                                                        const Routing& routing) {
+    const Error changed(ErrorKind::unavailable, "a changed route must be checked against the store");
+    if (routing.routes != routing.replaced_routes) return changed;
+    std::vector<Operation> operations;
+    for (const Policy& policy : policies) {
+        auto state = engine.core()->registry().find_unchanged(configuration.settings(), policy);
+        if (!state) return changed;
+        operations.emplace_back(std::move(state));
+    }
+    return operations;
 }
