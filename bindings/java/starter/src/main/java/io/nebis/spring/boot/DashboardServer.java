@@ -7,7 +7,11 @@ import io.nebis.jni.Header;
 import io.nebis.jni.NativeAdmin;
 import io.nebis.jni.NativeException;
 import io.nebis.jni.Response;
+import io.nebis.spring.support.ExchangeThreads;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.io.SequenceInputStream;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -15,12 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Future;
-import java.util.concurrent.FutureTask;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.Semaphore;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,55 +27,20 @@ import org.slf4j.LoggerFactory;
 final class DashboardServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(DashboardServer.class);
     private static final int MAX_BODY_BYTES = 1024 * 1024;
-    /** The engine serves 32 requests at once. The other threads refuse further ones, and answer probes. */
-    private static final int THREADS = 36;
-    private static final int MAX_WAITING = 256;
-    /** The JDK's server has no time limit, and reads and writes on these threads. */
-    private static final int TRANSFER_SECONDS = 30;
+    /** Any request may send this much. The rest of its body waits for a permit, which bounds the memory. */
+    private static final int SMALL_BODY_BYTES = 16 * 1024;
+    private static final int MAX_LARGE_BODIES = 32;
 
     private final NativeAdmin admin;
     private final HttpServer server;
-    private final ThreadPoolExecutor threads = new ThreadPoolExecutor(THREADS, THREADS, TRANSFER_SECONDS,
-            TimeUnit.SECONDS, new LinkedBlockingQueue<>(MAX_WAITING), DashboardServer::daemon);
-    private final ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1, DashboardServer::daemon);
-    private final ThreadLocal<TimedExchange> current = new ThreadLocal<>();
-
-    /** Cancelling it interrupts its thread, which closes a connection that is being read or written. */
-    private final class TimedExchange extends FutureTask<Void> {
-        private Future<?> deadline;
-
-        TimedExchange(Runnable exchange) {
-            super(exchange, null);
-        }
-
-        @Override
-        public void run() {
-            current.set(this);
-            startClock();
-            try {
-                super.run();
-            } finally {
-                stopClock();
-                current.remove();
-            }
-        }
-
-        void startClock() {
-            deadline = timer.schedule(() -> cancel(true), TRANSFER_SECONDS, TimeUnit.SECONDS);
-        }
-
-        void stopClock() {
-            deadline.cancel(false);
-        }
-    }
+    private final ExchangeThreads threads = new ExchangeThreads();
+    private final Semaphore largeBodies = new Semaphore(MAX_LARGE_BODIES);
 
     DashboardServer(NativeAdmin admin, InetSocketAddress address) throws IOException {
         this.admin = admin;
-        threads.allowCoreThreadTimeOut(true);
-        timer.setRemoveOnCancelPolicy(true);
         server = HttpServer.create();
         server.createContext("/", this::serve);
-        server.setExecutor(exchange -> threads.execute(new TimedExchange(exchange)));
+        server.setExecutor(threads);
         try {
             server.bind(address, 0);
         } catch (IOException e) {
@@ -94,16 +58,7 @@ final class DashboardServer implements AutoCloseable {
     @Override
     public void close() {
         server.stop(0);
-        threads.shutdown();
-        // Running exchanges still use the timer.
-        timer.setKeepAliveTime(1, TimeUnit.SECONDS);
-        timer.allowCoreThreadTimeOut(true);
-    }
-
-    private static Thread daemon(Runnable task) {
-        Thread thread = new Thread(null, task, "nebis-dashboard", 0, false);
-        thread.setDaemon(true);
-        return thread;
+        threads.close();
     }
 
     private void serve(HttpExchange exchange) throws IOException {
@@ -123,16 +78,34 @@ final class DashboardServer implements AutoCloseable {
     private Response respond(HttpExchange exchange) throws IOException {
         // The server has refused a length that is not a number.
         String length = Objects.toString(exchange.getRequestHeaders().getFirst("Content-Length"), "0");
-        byte[] body = Long.parseLong(length) > MAX_BODY_BYTES ? null
-                : exchange.getRequestBody().readNBytes(MAX_BODY_BYTES + 1);
-        if (body == null || body.length > MAX_BODY_BYTES) {
-            return refusal(413, "invalid", "the body is larger than 1 MiB", "send a file in pieces to bulk/uploads");
+        if (Long.parseLong(length) > MAX_BODY_BYTES) {
+            return tooLarge();
         }
+        byte[] start = exchange.getRequestBody().readNBytes(SMALL_BODY_BYTES);
+        if (start.length < SMALL_BODY_BYTES) {
+            return askEngine(exchange, start);
+        }
+        try {
+            largeBodies.acquire();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("the client was dropped while its body waited");
+        }
+        try {
+            byte[] body = new SequenceInputStream(new ByteArrayInputStream(start), exchange.getRequestBody())
+                    .readNBytes(MAX_BODY_BYTES + 1);
+            return body.length > MAX_BODY_BYTES ? tooLarge() : askEngine(exchange, body);
+        } finally {
+            largeBodies.release();
+        }
+    }
+
+    private Response askEngine(HttpExchange exchange, byte[] body) {
         List<Header> headers = new ArrayList<>();
         exchange.getRequestHeaders().forEach((name, values) ->
                 values.forEach(value -> headers.add(new Header(name, value))));
         String peer = exchange.getRemoteAddress().getAddress().getHostAddress().replaceFirst("%.*", "");
-        current.get().stopClock();
+        threads.endTransfer();
         try {
             return admin.serveDashboard(exchange.getRequestMethod(), exchange.getRequestURI().toString(), headers, body,
                     peer);
@@ -140,8 +113,12 @@ final class DashboardServer implements AutoCloseable {
             LOG.warn("A dashboard request failed: {}", e.getMessage());
             return refusal(503, "unavailable", "the request failed", "see the log of the application");
         } finally {
-            current.get().startClock();
+            threads.startTransfer();
         }
+    }
+
+    private static Response tooLarge() {
+        return refusal(413, "invalid", "the body is larger than 1 MiB", "send a file in pieces to bulk/uploads");
     }
 
     private static Response refusal(int status, String code, String detail, String hint) {

@@ -12,14 +12,17 @@ import io.nebis.spring.IdempotentOperator.Entry;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
@@ -128,6 +131,42 @@ class DashboardTest {
             assertThat(context.isRunning()).isTrue();
             assertThat(post(url(log) + "api/v1/records/list", "{}").join().statusCode()).isEqualTo(200);
             assertThat(Thread.getAllStackTraces().keySet()).allMatch(one -> one.isDaemon() || before.contains(one));
+        }
+    }
+
+    /** They outnumber the threads, and stop in the head, in a small body or in a large one. */
+    @Test
+    void slowClientsDelayNobody(CapturedOutput log) throws IOException {
+        String upload = "POST /api/v1/records/list HTTP/1.1\r\nHost: localhost\r\nContent-Length: 100000\r\n\r\n";
+        List<String> starts = List.of("GET /livez HTTP/1.1\r\n", upload, upload + " ".repeat(20_000));
+        List<Socket> clients = new ArrayList<>();
+        try (ConfigurableApplicationContext _ = shop().run()) {
+            URI probe = URI.create(url(log) + "livez");
+            for (int i = 0; i < 300; i++) {
+                clients.add(new Socket(probe.getHost(), probe.getPort()));
+                clients.getLast().getOutputStream().write(starts.get(i % 3).getBytes(StandardCharsets.US_ASCII));
+            }
+            assertThat(CLIENT.sendAsync(HttpRequest.newBuilder(probe).timeout(PATIENCE).build(),
+                    HttpResponse.BodyHandlers.ofString()).join().statusCode()).isEqualTo(200);
+            assertThat(post(url(log) + "api/v1/records/list", "{}").join().statusCode()).isEqualTo(200);
+            // Neither request has waited until the slow clients timed out: the last of them can still finish.
+            Socket last = clients.get(297);
+            last.getOutputStream().write("Host: localhost\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+            assertThat(last.getInputStream().readNBytes(12)).asString().isEqualTo("HTTP/1.1 200");
+        } finally {
+            for (Socket client : clients) {
+                client.close();
+            }
+        }
+    }
+
+    @Test
+    void aLargeBodyArrivesWhole(CapturedOutput log) {
+        try (ConfigurableApplicationContext _ = shop().run()) {
+            String body = "{" + " ".repeat(100_000) + "}";
+            for (int i = 0; i < 40; i++) {  // more than may be read at once
+                assertThat(post(url(log) + "api/v1/records/list", body).join().statusCode()).isEqualTo(200);
+            }
         }
     }
 
