@@ -40,10 +40,11 @@ public:
         return std::unique_ptr<PlainSession>(std::make_unique<PlainSessionOn<Connection>>(*std::move(connection)));
     }
 
-    Result<std::vector<protocol::IdleTransaction>> idle_transactions(Deadline deadline) const override {
+    Result<std::optional<protocol::LockHolder>> find_lock_holder(std::string_view trace_id,
+                                                                 Deadline deadline) const override {
         const auto query = open_for_activity<Connection>(options_, deadline);
         if (!query) return query.error();
-        return find_idle_transactions(Connection::family, table_, *query, deadline);
+        return ask_for_lock_holder(Connection::family, table_, trace_id, *query, deadline);
     }
 
     const Options& options() const noexcept { return options_; }

@@ -42,10 +42,11 @@ Result<std::unique_ptr<StoreSession>> PlainStore::open(Deadline deadline) {
     return std::unique_ptr<StoreSession>(std::make_unique<Session>(database_));
 }
 
-Result<std::vector<protocol::IdleTransaction>> PlainStore::idle_transactions(Deadline deadline) const {
-    if (!dialect().shows_activity()) return std::vector<protocol::IdleTransaction>();
-    return driver::find_idle_transactions(dialect().family(), database_->table,
-                                          std::bind_front(&Database::query_activity, database_), deadline);
+Result<std::optional<protocol::LockHolder>> PlainStore::find_lock_holder(std::string_view trace_id,
+                                                                         Deadline deadline) const {
+    if (!dialect().shows_activity()) return std::optional<protocol::LockHolder>();
+    return driver::ask_for_lock_holder(dialect().family(), database_->table, trace_id,
+                                       std::bind_front(&Database::query_activity, database_), deadline);
 }
 
 std::optional<SqlStatement> PlainStore::finish_statement(const FinishRequest& request) const {

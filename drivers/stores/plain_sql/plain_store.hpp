@@ -19,7 +19,8 @@ public:
     Result<void> create_schema(Deadline deadline) override;
     Result<std::unique_ptr<StoreSession>> open(Deadline deadline) override;
     Result<std::unique_ptr<AdminSession>> open_admin(Deadline deadline) override;
-    Result<std::vector<protocol::IdleTransaction>> idle_transactions(Deadline deadline) const override;
+    Result<std::optional<protocol::LockHolder>> find_lock_holder(std::string_view trace_id,
+                                                                 Deadline deadline) const override;
     std::optional<ResponseLimit> response_limit() const override { return dialect().response_limit(); }
     std::optional<SqlStatement> finish_statement(const FinishRequest& request) const override;
     std::string_view hold_mark() const noexcept override { return dialect().hold_mark(); }

@@ -50,7 +50,7 @@ void LockedRecords::met(StoreClient& store, std::string_view trace_id, bool clai
 
 void LockedRecords::report(StoreClient& store, const std::string& trace_id, bool lease_is_over, Deadline deadline) {
     if (!take_turn(next_report_, std::chrono::seconds(5))) return;
-    const auto holders = lock_holders_of(store)->idle_transactions(deadline);
+    const auto holder = lock_holders_of(store)->find_lock_holder(trace_id, deadline);
     const auto write = [&](const std::string& detail, const std::string& hint) {
         store.reporter().log().write(
             {.level = telemetry::Level::warn,
@@ -60,10 +60,8 @@ void LockedRecords::report(StoreClient& store, const std::string& trace_id, bool
              .detail = detail,
              .hint = hint});
     };
-    if (!holders && lease_is_over) write(holders.error().message(), holders.error().hint());
-    if (!holders) return;
-    for (const protocol::IdleTransaction& holder : *holders)
-        write(holder.description, "if that client is gone, end its transaction: " + holder.remedy);
+    if (!holder && lease_is_over) write(holder.error().message(), holder.error().hint());
+    if (holder && *holder) write((*holder)->description, (*holder)->remedy);
 }
 
 }  // namespace nebis::runtime

@@ -279,8 +279,13 @@ TEST_P(SlowSqlStore, the_log_names_the_transaction_of_a_lost_client_that_locks_a
     open("on-unknown: retry, lock-expire-millis: 2000, scheduler-enabled: false");
     ASSERT_EQ(send("key").get().outcome, Outcome::fresh);
     admin_->run("UPDATE " + table_ + " SET status = 0, lease_expire_time = 1");
-    const auto lost = database().session();
-    const std::string process = lost->run(database().either("SELECT pg_backend_pid()", "SELECT CONNECTION_ID()"));
+    const auto job = database().session(), lost = database().session();
+    const std::string own_process = database().either("SELECT pg_backend_pid()", "SELECT CONNECTION_ID()");
+    const std::string innocent = job->run(own_process), process = lost->run(own_process);
+    job->run("CREATE TABLE " + table_ + "_job (id int)");
+    job->run("BEGIN");
+    job->run("INSERT INTO " + table_ + "_job VALUES (1)");
+    if (database().is_postgres()) job->run("UPDATE " + table_ + " SET status = 1 WHERE status = 2");
     lost->run("BEGIN");
     lost->run("UPDATE " + table_ + " SET status = 1");
     const auto logs = [&](const std::string& text) {
@@ -288,14 +293,21 @@ TEST_P(SlowSqlStore, the_log_names_the_transaction_of_a_lost_client_that_locks_a
     };
     if (database().is_postgres()) {
         admin_->run("GRANT pg_read_all_stats TO app");  // the lost client has another login
+        const std::string remedy =
+            "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE pid = " + process + " AND xact_start = '" +
+            admin_->run("SELECT to_json(xact_start) #>> '{}' FROM pg_stat_activity WHERE pid = " + process) + "'";
+        ASSERT_TRUE(logs(remedy)) << log_.text();
+        EXPECT_THAT(log_.text(), testing::Not(HasSubstr("pid = " + innocent + " ")));
+        admin_->run("REVOKE pg_read_all_stats FROM app");
+        admin_->run(remedy);
     } else {
-        EXPECT_TRUE(logs("information_schema.innodb_trx")) << "without the privilege, it says where to look";
+        EXPECT_TRUE(logs("with the PROCESS privilege")) << "without the privilege, it says where to look";
         admin_->run("GRANT PROCESS ON *.* TO nebis");
+        ASSERT_TRUE(logs("(server process " + process + " ")) << log_.text();
+        EXPECT_THAT(log_.text(), testing::AllOf(HasSubstr("the candidates are"), testing::Not(HasSubstr("KILL"))));
+        admin_->run("REVOKE PROCESS ON *.* FROM nebis");
+        admin_->run("KILL " + process);
     }
-    const std::string remedy = database().either("SELECT pg_terminate_backend(" + process + ")", "KILL " + process);
-    ASSERT_TRUE(logs(remedy)) << log_.text();
-    admin_->run(database().either("REVOKE pg_read_all_stats FROM app", "REVOKE PROCESS ON *.* FROM nebis"));
-    admin_->run(remedy);
     EXPECT_TRUE(eventually([&] { return send("key").get().outcome == Outcome::fresh; }));
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sql/activity/server_activity.hpp"
 
+#include "base/digest.hpp"
 #include "base/number.hpp"
 
 #include <utility>
@@ -26,18 +27,51 @@ constexpr const char* mysql_busy_sessions =
     "command IN ('Query', 'Execute') AND COALESCE(state, '') NOT IN ('Writing to net', 'Sending to client') AND "
     "(info LIKE '%commit%' OR info LIKE '%idempotent%' OR info LIKE '%trace_id%'))";
 
-// Both select the process, the seconds for which it has been idle, and its client.
-std::string postgres_idle_transactions(const std::string& table) {
-    return "SELECT pid::text, extract(epoch FROM now() - state_change)::int8::text, coalesce(host(client_addr), "
-           "'a local socket') FROM pg_stat_activity a WHERE datname = current_database() AND state LIKE 'idle in "
-           "transaction%' AND state_change < now() - interval '5 seconds' AND EXISTS (SELECT FROM pg_locks l WHERE "
-           "l.pid = a.pid AND l.relation = to_regclass('\"" +
-           table + "\"') AND l.mode IN ('RowExclusiveLock', 'RowShareLock')) ORDER BY state_change LIMIT 5";
+// Both select the process, how long it has been idle and its client, and when its transaction began.
+std::string postgres_idle_transactions(const std::string& table, const std::string& condition = "true") {
+    return std::string(as_login) +
+           "SELECT pid::text, concat(extract(epoch FROM now() - state_change)::int8, ' s; its client is ', "
+           "coalesce(host(client_addr), 'a local socket')), to_json(xact_start) #>> '{}' FROM pg_stat_activity a WHERE "
+           "datname = current_database() AND state LIKE 'idle in transaction%' AND state_change < now() - interval "
+           "'5 seconds' AND EXISTS (SELECT FROM pg_locks l WHERE l.pid = a.pid AND l.relation = to_regclass('\"" +
+           table + "\"') AND l.mode IN ('RowExclusiveLock', 'RowShareLock')) AND " + condition +
+           " ORDER BY state_change LIMIT 5";
 }
 constexpr const char* mysql_idle_transactions =
-    "SELECT CAST(p.id AS CHAR), CAST(p.time AS CHAR), p.host FROM information_schema.innodb_trx t JOIN "
-    "information_schema.processlist p ON p.id = t.trx_mysql_thread_id WHERE p.db = DATABASE() AND p.command = 'Sleep' "
-    "AND p.time >= 5 AND t.trx_rows_modified > 0 ORDER BY p.time DESC LIMIT 5";
+    "SELECT CAST(p.id AS CHAR), CONCAT(p.time, ' s; its client is ', p.host), '' FROM information_schema.innodb_trx t "
+    "JOIN information_schema.processlist p ON p.id = t.trx_mysql_thread_id WHERE p.db = DATABASE() AND "
+    "p.command = 'Sleep' AND p.time >= 5 AND t.trx_rows_modified + t.trx_rows_locked > 0 ORDER BY p.time DESC LIMIT 5";
+
+constexpr const char* how_to_find_holder =
+    "end none of them on a guess; \"A lost client locks a record\" in docs/operate/slow-store.md shows how to find the "
+    "one that holds the lock";
+
+std::string describe_idle(const ActivityRows::value_type& row) {
+    return "server process " + row[0] + " has been idle in a transaction for " + row[1];
+}
+
+/// A locked row has the id of its holder's transaction, unless it was locked behind a savepoint. A new key has an
+/// advisory lock. The statement names the transaction too, because behind a pooler its process goes on to serve others.
+std::optional<protocol::LockHolder> certain_postgres_holder(const std::string& table, std::string_view trace_id,
+                                                            const ActivityQuery& query, Deadline deadline) {
+    const std::string key = base::to_hex({reinterpret_cast<const unsigned char*>(trace_id.data()), trace_id.size()});
+    // This is a query of its own, because the login may need its role to read the table.
+    const auto row = query("/*NO LOAD BALANCE*/ SELECT xmax::text, '', '' FROM \"" + table +
+                               "\" WHERE trace_id = decode('" + key + "', 'hex')",
+                           deadline);
+    const std::string row_locker = row && !row->empty() ? row->front()[0] : "";
+    const std::string holds_lock =
+        "EXISTS (SELECT FROM pg_locks l WHERE l.pid = a.pid AND l.granted AND (l.transactionid::text = '" + row_locker +
+        "' OR l.locktype = 'advisory' AND ((l.classid::int8 << 32) | l.objid::int8) = hashtextextended('" + table +
+        "/" + key + "', 0)))";
+    const auto holders = query(postgres_idle_transactions(table, holds_lock), deadline);
+    if (!holders || holders->size() != 1) return std::nullopt;
+    const auto& holder = holders->front();
+    return protocol::LockHolder{describe_idle(holder),
+                                "if that client is gone, end its transaction: SELECT pg_terminate_backend(pid) FROM "
+                                "pg_stat_activity WHERE pid = " +
+                                    holder[0] + " AND xact_start = '" + holder[2] + "'"};
+}
 
 BusySession busy_session(ServerFamily family, const std::array<std::string, 3>& row) {
     const auto& [process, age, waits_for] = row;
@@ -82,24 +116,24 @@ SessionWatch::Ask ask_for_busy_sessions(ServerFamily family, ActivityQuery query
     };
 }
 
-Result<std::vector<protocol::IdleTransaction>> find_idle_transactions(ServerFamily family, const std::string& table,
-                                                                      const ActivityQuery& query, Deadline deadline) {
+Result<std::optional<protocol::LockHolder>> ask_for_lock_holder(ServerFamily family, const std::string& table,
+                                                                std::string_view trace_id, const ActivityQuery& query,
+                                                                Deadline deadline) {
     const bool postgres = family == ServerFamily::postgres;
-    const auto rows =
-        query(postgres ? as_login + postgres_idle_transactions(table) : mysql_idle_transactions, deadline);
-    if (!rows && !postgres)
-        return Error(rows.error().kind(), rows.error().message(), rows.error().detail(),
-                     "as an administrator, find the oldest trx_mysql_thread_id in information_schema.innodb_trx, and "
-                     "KILL it if its client is gone; with the PROCESS privilege, Nebis names it itself");
-    if (!rows) return rows.error();
-    std::vector<protocol::IdleTransaction> idle;
-    for (const auto& [process, seconds, client] : *rows) {
-        std::string description = "server process ";
-        description.append(process).append(" has been idle in a transaction for ").append(seconds);
-        idle.push_back({description.append(" s; its client is ").append(client),
-                        postgres ? "SELECT pg_terminate_backend(" + process + ")" : "KILL " + process});
-    }
-    return idle;
+    const auto idle = query(postgres ? postgres_idle_transactions(table) : mysql_idle_transactions, deadline);
+    if (!idle && !postgres)
+        return Error(
+            idle.error().kind(), idle.error().message(), idle.error().detail(),
+            "\"A lost client locks a record\" in docs/operate/slow-store.md shows how to find the transaction; "
+            "with the PROCESS privilege, Nebis lists the candidates");
+    if (!idle) return idle.error();
+    if (idle->empty()) return std::optional<protocol::LockHolder>();
+    // InnoDB shows who holds a row's lock only while a statement waits for it, which would block neighbouring keys.
+    if (auto holder = postgres ? certain_postgres_holder(table, trace_id, query, deadline) : std::nullopt)
+        return holder;
+    std::string description = "the server does not show which; the candidates are:";
+    for (const auto& row : *idle) description.append(" (").append(describe_idle(row)).append(")");
+    return std::optional(protocol::LockHolder{std::move(description), how_to_find_holder});
 }
 
 }  // namespace nebis::driver

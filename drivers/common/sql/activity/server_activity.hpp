@@ -20,8 +20,9 @@ using ActivityQuery = std::function<Result<ActivityRows>(const std::string& sql,
 
 SessionWatch::Ask ask_for_busy_sessions(ServerFamily family, ActivityQuery query);
 
-Result<std::vector<protocol::IdleTransaction>> find_idle_transactions(ServerFamily family, const std::string& table,
-                                                                      const ActivityQuery& query, Deadline deadline);
+Result<std::optional<protocol::LockHolder>> ask_for_lock_holder(ServerFamily family, const std::string& table,
+                                                                std::string_view trace_id, const ActivityQuery& query,
+                                                                Deadline deadline);
 
 /// Opens a connection of a native driver for such queries.
 template <class Connection, class Options>
