@@ -9,7 +9,7 @@ import java.util.List;
  * An SQL statement that the application runs for the engine.
  *
  * @param parameters one for each question mark: null, Long, String or byte[]
- * @param timeoutSeconds if not 0, the statement may wait for a lock and must be cancelled after this time
+ * @param timeoutSeconds if not 0, the statement may wait for a lock, and that wait must end after this time
  */
 public record Statement(String text, List<Object> parameters, int timeoutSeconds) {
     /** A statement without a timeout. */

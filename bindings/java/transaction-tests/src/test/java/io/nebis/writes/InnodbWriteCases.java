@@ -133,6 +133,15 @@ abstract class InnodbWriteCases extends JudgedCases {
         });
     }
 
+    /** The driver would send KILL QUERY, which after a failover hits another client. */
+    @Test
+    void neitherTheQuestionsNorAClaimHaveAQueryTimeout() {
+        int before = RecordingPool.QUERY_TIMEOUTS.get();
+        assertThat(RecordingPool.record(() -> afterRefusal(requests::claimedInside, sql("select balance(1)"))))
+                .anyMatch(sql -> sql.contains("information_schema.routines"));
+        assertThat(RecordingPool.QUERY_TIMEOUTS).hasValue(before);
+    }
+
     @Test
     void druidsWallAllowsTheQuestions() throws SQLException {
         Method method = requests::recordedAfterCommit;

@@ -10,12 +10,15 @@ import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.springframework.aop.framework.ProxyFactory;
 
 /** A pool below Nebis's watch that notes what one thread sends to the server. */
 public class RecordingPool extends HikariDataSource {
+    static final AtomicInteger QUERY_TIMEOUTS = new AtomicInteger();
+
     private static final Set<String> ROUND_TRIPS = Set.of("setSavepoint", "releaseSavepoint", "rollback", "commit");
     private static final ThreadLocal<List<String>> SENT = new ThreadLocal<>();
     private static final ThreadLocal<UnaryOperator<String>> REWRITE = ThreadLocal.withInitial(UnaryOperator::identity);
@@ -96,6 +99,9 @@ public class RecordingPool extends HikariDataSource {
             }
             if (name.startsWith("execute") || ROUND_TRIPS.contains(name)) {
                 note(sql != null ? sql : prepared != null ? prepared : name);
+            }
+            if (name.equals("setQueryTimeout")) {
+                QUERY_TIMEOUTS.incrementAndGet();
             }
             Object result = call.proceed();
             return result instanceof Statement && type == Connection.class

@@ -119,7 +119,9 @@ final class JdbcInquiries {
         boolean guarded = inquiry.needsSavepoint() && !connection.getAutoCommit();
         Savepoint savepoint = guarded ? connection.setSavepoint() : null;
         try (Statement statement = connection.createStatement()) {
-            statement.setQueryTimeout(Inquiry.TIMEOUT_SECONDS);
+            if (inquiry.canBeCancelled()) {
+                statement.setQueryTimeout(Inquiry.TIMEOUT_SECONDS);
+            }
             for (String query = firstQuery; query != null; query = inquiry.nextQuery()) {
                 inquiry.accept(rowsOf(statement, query));
             }

@@ -43,7 +43,7 @@ public final class JdbcHost extends SqlHost<JdbcSession> {
     @Override
     protected void giveBack(JdbcSession session, boolean discard) {
         if (discard) {
-            session.discard();
+            session.markBroken();
         }
         sessions.giveBack(session);
     }

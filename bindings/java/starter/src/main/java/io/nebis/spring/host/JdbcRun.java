@@ -19,12 +19,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 
 /**
- * Runs a list of statements on one thread, while other threads wait for it. A statement has no time limit of its own:
- * the engine decides whether the server is slow or the connection is dead.
+ * Runs a list of statements on one thread, while other threads wait for it. The engine decides whether the server is
+ * slow or the connection is dead.
  */
 final class JdbcRun {
     /** Only MySQL's family has phases, and there the engine's writes return no rows. */
     private static final Pattern MYSQL_WRITE = Pattern.compile("(INSERT|UPDATE|DELETE) ");
+    /** The engine gives its questions about a slow server less time than this. */
+    private static final long SLOW_COMMIT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final JdbcSession session;
     private final List<Statement> statements;
@@ -83,6 +85,10 @@ final class JdbcRun {
         return await(0);
     }
 
+    boolean hasEnded() {
+        return ended != null;
+    }
+
     /** Returns for how long it has been running, or 0 if it has ended. */
     long runningNanos() {
         return ended == null ? System.nanoTime() - startedAt : 0;
@@ -91,7 +97,7 @@ final class JdbcRun {
     private void run() {
         try {
             requireUsable();
-            Connection connection = session.use(0);
+            Connection connection = session.use();
             session.setAutoCommit(phase == Phase.AUTO_COMMIT);
             for (Statement statement : statements) {
                 starting();
@@ -99,6 +105,9 @@ final class JdbcRun {
             }
             if (phase == Phase.ENDS_TRANSACTION) {
                 session.transactionEnded();
+            }
+            if (runningNanos() > SLOW_COMMIT_NANOS) {
+                session.markProven();
             }
             end(null);
         } catch (SQLException failure) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.host;
 
+import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLFeatureNotSupportedException;
@@ -13,29 +14,33 @@ final class JdbcSession {
     private static final Logger LOG = LoggerFactory.getLogger(JdbcSession.class);
     private static final int CHECK_SECONDS = 2;
     private static final int UNSUPPORTED = -1;
-    private static final long MAX_CLOSE_DELAY_MILLIS = TimeUnit.HOURS.toMillis(1);
+    /** Twice the longest time that a request waits for a slow store. */
+    private static final int MAX_SILENCE_MILLIS = 60_000;
     private static final long TELL_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final Connection connection;
     private final String user;
     private final boolean autoCommit;
     private final int networkTimeout;
+    /** Null if only the network time-out can end a statement. */
+    private final DriverSocket socket;
     private final long openedAt = System.nanoTime();
     private volatile long usedAt = openedAt;
+    private volatile long provenAt = openedAt;
     private volatile long toldAt = openedAt;
     private volatile boolean broken;
-    private volatile boolean discarded;
     private volatile boolean autoCommitsNow;
     private volatile JdbcRun lastRun;
 
     private interface Step {
-        void run() throws SQLException;
+        void run() throws SQLException, IOException;
     }
 
     /** Closes the connection if it cannot be prepared. */
     JdbcSession(Connection connection, String user) throws SQLException {
         this.connection = connection;
         this.user = user;
+        socket = DriverSocket.of(connection);
         try {
             autoCommit = connection.getAutoCommit();
             networkTimeout = networkTimeoutOf(connection);
@@ -59,8 +64,17 @@ final class JdbcSession {
         }
     }
 
+    /** Returns the connection for the engine's statements, which run until they end or the session is closed. */
+    Connection use() throws SQLException {
+        if (socket == null) {
+            return use(MAX_SILENCE_MILLIS);
+        }
+        socket.follow();
+        return use(0);
+    }
+
     /** Returns the connection. It waits this long for each reply, if its driver supports that; with 0, indefinitely. */
-    Connection use(int timeoutMillis) throws SQLException {
+    private Connection use(int timeoutMillis) throws SQLException {
         if (networkTimeout != UNSUPPORTED) {
             connection.setNetworkTimeout(Runnable::run, timeoutMillis);
         }
@@ -99,6 +113,15 @@ final class JdbcSession {
         return System.nanoTime() - openedAt;
     }
 
+    /** Returns the time since the login, or since a slow statement has succeeded. */
+    long unprovenNanos() {
+        return System.nanoTime() - provenAt;
+    }
+
+    void markProven() {
+        provenAt = System.nanoTime();
+    }
+
     long idleNanos() {
         return System.nanoTime() - usedAt;
     }
@@ -113,12 +136,6 @@ final class JdbcSession {
 
     void markBroken() {
         broken = true;
-    }
-
-    /** The session is closed even while a statement runs. */
-    void discard() {
-        discarded = true;
-        markBroken();
     }
 
     JdbcRun lastRun() {
@@ -146,9 +163,13 @@ final class JdbcSession {
 
     /** A pool gets the connection back either as it was, or disconnected. */
     void close() {
-        // MariaDB's driver aborts with a KILL, which would cancel a commit that waits for a replica.
-        if (!discarded && lastRun != null) {
-            lastRun.await(MAX_CLOSE_DELAY_MILLIS);
+        // It repeats, because a driver with several hosts may reconnect and send the statement again.
+        while (lastRun != null && !lastRun.hasEnded()) {
+            markBroken();
+            if (socket != null) {
+                attempt(socket::close);
+            }
+            lastRun.await(CHECK_SECONDS * 1000);
         }
         if (!broken) {
             attempt(() -> {
@@ -163,6 +184,7 @@ final class JdbcSession {
         attempt(connection::close);
     }
 
+    /** No statement may be running; see {@link DriverSocket}. */
     private void disconnect() throws SQLException {
         // A pool that has taken the connection back may have lent it again.
         if (!connection.isClosed()) {
@@ -176,7 +198,7 @@ final class JdbcSession {
     private void attempt(Step step) {
         try {
             step.run();
-        } catch (SQLException | RuntimeException | AbstractMethodError e) {
+        } catch (SQLException | IOException | RuntimeException | AbstractMethodError e) {
             markBroken();
             LOG.debug("A connection is given up: {}", e.toString());
         }

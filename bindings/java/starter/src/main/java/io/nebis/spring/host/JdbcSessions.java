@@ -204,9 +204,10 @@ final class JdbcSessions {
         if (connector.pooled()) {
             return session.ageNanos() > connector.lifetime().toNanos() && returnsIdle();
         }
-        // An old primary may still answer after a switchover, so the spare must be a new connection.
+        // An old primary may still answer after a switchover, so the spare must be a new connection. But its
+        // commits never end, so a connection on which one has just ended is as good as new.
         return session.ageNanos() > connector.lifetime().toNanos()
-                || session.ageNanos() > STALL && hasStatementOlderThan(STALL);
+                || session.unprovenNanos() > STALL && hasStatementOlderThan(STALL);
     }
 
     private boolean isReplaced(JdbcSession session) {

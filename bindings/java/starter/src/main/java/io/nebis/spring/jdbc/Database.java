@@ -9,6 +9,7 @@ import io.nebis.jni.Statement;
 import io.nebis.spring.boot.Pools;
 import io.nebis.spring.effects.LastingWrites;
 import io.nebis.spring.effects.WriteMark;
+import io.nebis.spring.support.Restoring;
 import io.nebis.spring.support.Wrappers;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
@@ -34,6 +35,7 @@ final class Database implements WriteMark.RecordDatabase {
     private static final String GALERA = "wsrep_on";
     private static final String SNAPSHOTS = "innodb_snapshot_isolation";
     private static final String TIMEOUT_ROLLS_BACK = "innodb_rollback_on_timeout";
+    private static final String LOCK_WAIT = "innodb_lock_wait_timeout";
     /** A missing table or right, and a read-only transaction. A filter's refusal has no state. */
     private static final String HARMLESS_ERRORS = "42...|90096|25006";
     private static final String REQUIRED = "trace_id, biz_type, status, version, owner, attempts, request_hash, "
@@ -211,17 +213,34 @@ final class Database implements WriteMark.RecordDatabase {
         Connection connection = DataSourceUtils.getConnection(dataSource);
         try (PreparedStatement write = connection.prepareStatement(statement.text(),
                 wantsId ? PreparedStatement.RETURN_GENERATED_KEYS : PreparedStatement.NO_GENERATED_KEYS)) {
-            if (statement.timeoutSeconds() > 0) {
-                write.setQueryTimeout(statement.timeoutSeconds());
-            }
             bind(write, statement);
-            int changed = write.executeUpdate();
+            int changed = statement.timeoutSeconds() == 0 ? write.executeUpdate()
+                    : updateWithLockWait(connection, write, statement.timeoutSeconds());
             ResultSet keys = wantsId ? write.getGeneratedKeys() : null;
             return new ClaimResult(changed, keys != null && keys.next() ? keys.getLong(1) : 0, null);
         } catch (SQLException failure) {
             return new ClaimResult(0, 0, failure);
         } finally {
             DataSourceUtils.releaseConnection(connection, dataSource);
+        }
+    }
+
+    /**
+     * For a query time-out, a driver would send KILL QUERY, which after a failover hits another client. The session's
+     * value is not saved in a user variable, because ProxySQL would then tie the session to one group of servers.
+     */
+    private static int updateWithLockWait(Connection connection, PreparedStatement write, int seconds)
+            throws SQLException {
+        try (java.sql.Statement session = connection.createStatement()) {
+            ResultSet own = session.executeQuery("SELECT @@" + LOCK_WAIT);
+            long ownSeconds = own.next() ? own.getLong(1) : 0;
+            if (ownSeconds <= seconds) {
+                return write.executeUpdate();
+            }
+            session.executeUpdate("SET SESSION " + LOCK_WAIT + " = " + seconds);
+            try (Restoring _ = () -> session.executeUpdate("SET SESSION " + LOCK_WAIT + " = " + ownSeconds)) {
+                return write.executeUpdate();
+            }
         }
     }
 

@@ -3,6 +3,7 @@ package io.nebis.spring.seata;
 
 import io.nebis.spring.NotExecutedException;
 import io.nebis.spring.effects.GlobalWrites;
+import io.nebis.spring.support.Restoring;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -27,7 +28,7 @@ import org.springframework.util.DigestUtils;
 
 /** The tables {@code nebis_witness} and {@code undo_log} in the databases that Seata's AT mode manages in this JVM. */
 final class WitnessTables {
-    private static final int QUERY_TIMEOUT_SECONDS = 4;
+    private static final int REPLY_TIMEOUT_MILLIS = 4000;
     private static final String CREATE = "CREATE TABLE nebis_witness (xid VARCHAR(128) PRIMARY KEY)";
     private static final String INSERT = "INSERT INTO nebis_witness (xid) VALUES (?)";
 
@@ -87,7 +88,7 @@ final class WitnessTables {
         if (contains(witness, witness.holdKey())) {
             return;
         }
-        try (Connection connection = plainConnection(database(witness.database()))) {
+        try (Connection connection = plainConnection(database(witness.database())); var _ = limitWait(connection)) {
             update(connection, true, INSERT, List.of(witness.holdKey()));
         }
     }
@@ -109,7 +110,7 @@ final class WitnessTables {
     }
 
     void delete(String database, List<String> keys) throws SQLException {
-        try (Connection connection = plainConnection(database(database))) {
+        try (Connection connection = plainConnection(database(database)); var _ = limitWait(connection)) {
             String marks = String.join(",", Collections.nCopies(keys.size(), "?"));
             update(connection, true, "DELETE FROM nebis_witness WHERE xid IN (" + marks + ")", keys);
         }
@@ -135,7 +136,6 @@ final class WitnessTables {
     private static void update(Connection connection, boolean commit, String sql, List<String> values)
             throws SQLException {
         try (PreparedStatement statement = connection.prepareStatement(sql)) {
-            statement.setQueryTimeout(QUERY_TIMEOUT_SECONDS);
             for (int i = 0; i < values.size(); i++) {
                 statement.setString(i + 1, values.get(i));
             }
@@ -147,9 +147,8 @@ final class WitnessTables {
     }
 
     private static boolean exists(DataSourceProxy database, String sql, String value) throws SQLException {
-        try (Connection connection = plainConnection(database);
+        try (Connection connection = plainConnection(database); var _ = limitWait(connection);
                 PreparedStatement statement = connection.prepareStatement(sql)) {
-            statement.setQueryTimeout(QUERY_TIMEOUT_SECONDS);
             statement.setString(1, value);
             try (ResultSet rows = statement.executeQuery()) {
                 return rows.next();
@@ -159,6 +158,13 @@ final class WitnessTables {
                 }
             }
         }
+    }
+
+    /** A query time-out would send KILL QUERY, or cancel a commit that waits for a standby. This closes the socket. */
+    private static Restoring limitWait(Connection connection) throws SQLException {
+        int own = connection.getNetworkTimeout();
+        connection.setNetworkTimeout(Runnable::run, REPLY_TIMEOUT_MILLIS);
+        return () -> connection.setNetworkTimeout(Runnable::run, own);
     }
 
     /** The application's own proxy may wrap a bean that Seata proxies as well, as long as the thread has an XID. */

@@ -76,6 +76,14 @@ public final class Inquiry {
         return dialect == SqlDialect.POSTGRES;
     }
 
+    /**
+     * PostgreSQL's cancel request has the session's secret, so it reaches no other. MySQL's drivers would send KILL
+     * QUERY with only a number, which after a failover is another client's.
+     */
+    public boolean canBeCancelled() {
+        return dialect == SqlDialect.POSTGRES;
+    }
+
     /** Returns null if the server has nothing more to tell. */
     public String nextQuery() {
         missing.clear();

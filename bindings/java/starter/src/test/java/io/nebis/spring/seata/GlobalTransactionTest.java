@@ -12,6 +12,8 @@ import io.nebis.spring.boot.NebisEngineAutoConfiguration;
 import io.nebis.spring.core.IdempotentConfiguration;
 import io.nebis.spring.jdbc.LocalTransactionConfiguration;
 import java.io.IOException;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -250,6 +252,17 @@ class GlobalTransactionTest extends DeclaredMethodCases {
         assertThat(EVENTS).hasSize(2).last().isInstanceOfSatisfying(IdempotentCommit.class,
                 commit -> assertThat(commit.xid()).isEqualTo(xid));
         await().atMost(PATIENCE).until(() -> witnesses(xid) == 0);
+    }
+
+    /** A cancelled statement would have the state 57014. */
+    @Test
+    void aQuestionThatHangsEndsWithItsConnection() throws SQLException {
+        try (Connection blocker = DATABASE.getConnection()) {
+            blocker.setAutoCommit(false);
+            blocker.createStatement().execute("LOCK TABLE undo_log");
+            assertThatThrownBy(() -> new WitnessTables().hasUndoLog("xid")).isInstanceOfSatisfying(SQLException.class,
+                    failure -> assertThat(failure.getSQLState()).startsWith("08"));
+        }
     }
 
     @Test
