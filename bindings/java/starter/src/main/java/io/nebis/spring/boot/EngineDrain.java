@@ -44,8 +44,8 @@ final class EngineDrain implements SmartLifecycle, ApplicationListener<ContextCl
         // A drain cannot be undone, and a context that is only stopped may be started again.
         if (closing && !engine.isClosed() && !engine.drain(timeout.toMillis())) {
             LOG.warn("After {} ms, some @Idempotent methods are still running or have not stored their results. The "
-                    + "logger io.nebis.engine names their records. To wait longer, raise {}limits.drain-timeout-millis.",
-                    timeout.toMillis(), NebisSettings.PREFIX);
+                    + "logger io.nebis.engine names their records. To wait longer, raise "
+                    + "{}limits.drain-timeout-millis.", timeout.toMillis(), NebisSettings.PREFIX);
         }
     }
 
