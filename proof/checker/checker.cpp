@@ -284,10 +284,12 @@ private:
     }
     bool needs_fault_to_be_unknown() const { return key_.steps.empty() && !restores_step_ && !repeats_unknown_; }
 
-    /// A failover has brought an earlier attempt back, and its resolver finds the effect of the forgotten one.
-    bool has_only_later_forgotten_effects(const RowState& now) const {
-        return std::ranges::all_of(
-            tokens_, [&](std::uint64_t token) { return token > now.version && key_.forgotten.claims.contains(token); });
+    /// A failover has brought an earlier attempt back, and its resolver finds the effect of the forgotten one. All
+    /// attempts of a step have one key at the provider, so the resolver of a later attempt finds that effect too.
+    bool has_only_forgotten_effects(const RowState& now) const {
+        return std::ranges::all_of(tokens_, [&](std::uint64_t token) {
+            return (token > now.version || key_.is_step) && key_.forgotten.claims.contains(token);
+        });
     }
 
     /// What a final status says about the effect of its attempt.
@@ -297,7 +299,7 @@ private:
             if (key_.fenced ? key_.effects.empty() : !protected_effect_) {
                 violation(2, "the row says SUCCESS, but there is no effect");
             } else if ((key_.atomic || !key_.fenced) && key_.steps.empty() && !tokens_.empty() &&
-                       !tokens_.contains(now.version) && !restores_step_ && !has_only_later_forgotten_effects(now)) {
+                       !tokens_.contains(now.version) && !restores_step_ && !has_only_forgotten_effects(now)) {
                 violation(7, "version " + std::to_string(now.version) +
                                  " is recorded as success, but the effect is that of version " +
                                  std::to_string(*tokens_.begin()));
