@@ -156,7 +156,7 @@ void StoreClient::Wait::server_is_busy(Deadline sent, Deadline seen, const base:
 
 void StoreClient::Wait::on_login_reply(Deadline now) noexcept {
     trust_server(now);
-    client_.pace_.answered(now);
+    client_.pace_.login_answered(now);
 }
 
 std::shared_ptr<const void> StoreClient::Wait::leave_unanswered() {

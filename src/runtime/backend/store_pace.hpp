@@ -17,6 +17,11 @@ public:
 
     const SignsOfLife& signs() const noexcept { return signs_; }
     void answered(Deadline now) noexcept { signs_.answered.store(now, std::memory_order_relaxed); }
+    void login_answered(Deadline now) noexcept {
+        answered(now);
+        last_login_ = now;
+    }
+    bool has_logged_in_since(Deadline time) const noexcept { return last_login_.load() > time; }
     /// See `base::ServerWait::server_is_busy`. Logs a long wait, at most twice a minute.
     void busy(Deadline sent, Deadline seen, const base::SlowCause& cause, const ClientMetrics& reporter);
     /// True if the server is working on a statement that it has not answered.
@@ -36,6 +41,7 @@ public:
 
 private:
     SignsOfLife signs_;
+    std::atomic<Deadline> last_login_{};
     std::atomic<Clock::duration> last_write_{}, write_before_{};
     mutable std::mutex mutex_;
     base::SlowCause cause_;

@@ -270,7 +270,9 @@ bool Call::retry_late_begin(const BeginOutcome& outcome) {
     if (outcome.kind != BeginOutcome::Kind::late) return false;
     const Deadline now = Clock::now();
     if (now >= to_deadline(action_.until)) {
-        if (!ctx_.store().pace().was_slow_lately(now) || now >= store_deadline().limit) return false;
+        const StorePace& pace = ctx_.store().pace();
+        const bool has_waited = pace.was_slow_lately(now) || pace.has_logged_in_since(claim_sent_);
+        if (!has_waited || now >= store_deadline().limit) return false;
         action_.until = millis_of(now + ctx_.settings().budget / 2);
         budget_.refill(millis_of(now));
         return waited_for_slow_store_ = true;

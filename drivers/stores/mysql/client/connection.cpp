@@ -250,6 +250,7 @@ Result<std::unique_ptr<Connection>> Connection::open_one(const Options& options,
             .with_code("mysql-version");
     made->spent_ = false;
     if (auto pinned = made->pin(options, deadline); !pinned) return std::move(pinned).error();
+    base::ServerWait::login_was_answered();
     return made;
 }
 

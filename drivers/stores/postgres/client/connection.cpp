@@ -241,7 +241,10 @@ Result<void> Connection::prepare(const std::string& table, Deadline deadline, Us
         }
         const Rows held(*result);
         const auto status = PQresultStatus(*result);
-        if (status == PGRES_PIPELINE_SYNC) return {};
+        if (status == PGRES_PIPELINE_SYNC) {
+            base::ServerWait::login_was_answered();
+            return {};
+        }
         if (status == PGRES_COMMAND_OK) continue;
         spent_ = true;
         return answered(*result);
