@@ -2,12 +2,17 @@
 #include "runtime/call/parts/quota_ticket.hpp"
 
 #include "base/coverage_point.hpp"
+#include "identify/request_forms.hpp"
 
 namespace nebis::runtime {
 
 bool QuotaTicket::take() {
     if (terms().keys == 0) return true;
-    caller_ = CallerQuota::caller(*ctx_.operation->name, ctx_.request->tenant, ctx_.request->principal);
+    const Request& request = *ctx_.request;
+    // The gateway's `credential-bound` gives all users one principal, and tells them apart by their binding.
+    const bool is_bound = identify::proxied_form(request) && !request.binding.empty();
+    caller_ =
+        CallerQuota::caller(*ctx_.operation->name, request.tenant, is_bound ? request.binding : request.principal);
     retry_after_ = ctx_.engine->quota.take(*caller_, terms(), ctx_.now);
     taken_ = retry_after_.count() == 0;
     return taken_;
