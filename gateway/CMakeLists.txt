@@ -6,7 +6,8 @@ nebis_library(nebis_gateway STATIC
     setup/keys.cpp setup/paths.cpp setup/route.cpp setup/route_callers.cpp setup/route_moves.cpp setup/router.cpp setup/setup.cpp setup/upstream.cpp
     proxy/acceptor.cpp proxy/access_log.cpp proxy/attempt.cpp proxy/client.cpp proxy/connect.cpp proxy/forwarding.cpp
     proxy/metrics.cpp proxy/protection.cpp proxy/relay.cpp proxy/stripe.cpp proxy/worker.cpp
-    proxy/body_budget.cpp proxy/deliveries.cpp
+    proxy/admission.cpp proxy/deliveries.cpp
+    capacity/body_budget.cpp capacity/memory.cpp capacity/patience.cpp capacity/refusals.cpp capacity/room.cpp
     upstream/balancer.cpp upstream/health_check.cpp upstream/pool.cpp
     process/exit_timer.cpp process/file_watch.cpp process/notice.cpp process/standby.cpp
     admin/fleet_metrics.cpp admin/server.cpp proxy/dtm.cpp

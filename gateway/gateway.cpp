@@ -4,6 +4,7 @@
 #include "admin/server.hpp"
 #include "base/fork.hpp"
 #include "base/platform/memory.hpp"
+#include "capacity/body_budget.hpp"
 #include "nebis/detail/give_up.hpp"
 #include "proxy/acceptor.hpp"
 #include "telemetry/telemetry.hpp"
@@ -14,8 +15,6 @@
 
 namespace nebis::gateway {
 namespace {
-
-constexpr std::size_t min_body_memory = 4 << 20;
 
 /// A request that is cut off at the stop's deadline needs one more write, which makes its record UNKNOWN.
 constexpr std::chrono::seconds max_cut_off_time{3};
@@ -118,6 +117,7 @@ struct Gateway::State {
         if (setup->admin) dashboard = setup->dashboard;
         if (admin && setup->admin) admin->reload(setup->dashboard);
         const std::lock_guard lock(workers_mutex);
+        if (!workers.empty()) apply_memory_limit(shared, *setup);
         for (const auto& worker : workers) on_worker(*worker, [&] { worker->setup = setup; });
         return {};
     }
@@ -220,8 +220,8 @@ Result<std::unique_ptr<Gateway>> Gateway::start(const Configuration& configurati
         state->workers.push_back(std::make_unique<Worker>(state->shared, state->setup));
     state->acceptor = std::make_unique<Acceptor>(*std::move(port), state->workers);
     for (const auto& worker : state->workers) state->threads.emplace_back([&loop = worker->loop] { loop.run(); });
-    // A quarter is left for connections, responses and the engine.
-    state->shared.max_body_memory = std::max(platform::spare_memory() / 4 * 3, min_body_memory);
+    state->shared.spare_memory = platform::spare_memory();
+    apply_memory_limit(state->shared, setup);
     return std::unique_ptr<Gateway>(new Gateway(std::move(state)));
 }
 

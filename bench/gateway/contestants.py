@@ -54,11 +54,11 @@ def make_certificate(file: Path) -> Path:
     return file
 
 
-def nginx_with(http: str, folder: Path) -> list[str]:
+def nginx_with(http: str, folder: Path, connections: int = 4096) -> list[str]:
     temporary = " ".join(f"{kind}_temp_path temp;" for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
     (folder / "nginx.conf").write_text(f"""
         daemon off; master_process off; pid nginx.pid; error_log stderr warn;
-        events {{ worker_connections 4096; }}
+        events {{ worker_connections {connections}; }}
         http {{
             access_log off; keepalive_requests 1000000000; keepalive_timeout 600s; {temporary}
             {http}

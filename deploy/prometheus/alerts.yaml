@@ -273,6 +273,21 @@ groups:
           summary: "The upstream fails for over 1 % of the requests"
           description: Protected requests that it has received become unknown outcomes.
           runbook_url: docs/operate/troubleshoot.md#the-gateway
+      - alert: NebisGatewayAtCapacity
+        expr: sum by (job, limit) (increase(nebis_gateway_refusals_total[5m])) > 0
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "The gateway refuses requests at its limit {{ $labels.limit }}"
+          description: They do not run, and their keys stay free. Its log names the remedy.
+          runbook_url: docs/operate/troubleshoot.md#the-gateway
+      - alert: NebisGatewayDropsClients
+        expr: sum by (job) (increase(nebis_gateway_dropped_clients_total[10m])) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "The gateway drops slow clients to free memory"
+          description: Their uploads and downloads break off.
+          runbook_url: docs/operate/troubleshoot.md#the-gateway
       - alert: NebisReceiptMiddlewareMissing
         expr: sum by (job, operation) (increase(nebis_gateway_receipts_total{result=~"no-middleware|bad-signature"}[3m])) > 0
         for: 5m

@@ -294,6 +294,26 @@ tests:
         expr: *firing
         exp_samples: [{labels: '{alertname="NebisLogDropped"}', value: 1}]
 
+  - name: NebisGatewayAtCapacity
+    interval: 1m
+    input_series:
+      - {series: 'nebis_gateway_refusals_total{limit="max-requests"}', values: 0x19 5+5x20}
+    promql_expr_test:
+      - {eval_time: 22m, exp_samples: [], expr: *firing }
+      - eval_time: 30m
+        expr: *firing
+        exp_samples: [{labels: '{alertname="NebisGatewayAtCapacity"}', value: 1}]
+
+  - name: NebisGatewayDropsClients
+    interval: 1m
+    input_series:
+      - {series: nebis_gateway_dropped_clients_total, values: 0x19 5x20}
+    promql_expr_test:
+      - {eval_time: 19m, exp_samples: [], expr: *firing }
+      - eval_time: 22m
+        expr: *firing
+        exp_samples: [{labels: '{alertname="NebisGatewayDropsClients"}', value: 1}]
+
   - name: NebisGatewayReloadFailed
     interval: 1m
     input_series:

@@ -13,8 +13,6 @@
 namespace nebis::gateway {
 namespace {
 
-constexpr std::size_t scratch_bytes = 64 * 1024;
-
 thread_local const Inbox* running_inbox = nullptr;
 
 short flags_of(Event::Kind kind) {
@@ -69,7 +67,7 @@ Loop::Loop()
       inbox_event_(
           *this, Event::Kind::readable, inbox_->descriptor_,
           [](int, short, void* self) { static_cast<Loop*>(self)->run_tasks(); }, this),
-      scratch_(scratch_bytes) {
+      scratch_(max_window) {
     inbox_event_.enable();
 }
 

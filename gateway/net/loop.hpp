@@ -64,6 +64,8 @@ private:
 
 class Loop {
 public:
+    static constexpr std::size_t min_window = 8 * 1024, max_window = 64 * 1024;
+
     /// **Errors**: `std::system_error` if no descriptor is left.
     Loop();
     ~Loop();
@@ -75,6 +77,9 @@ public:
     const std::shared_ptr<Inbox>& inbox() const noexcept { return inbox_; }
     /// Memory for one read. Sockets share it, so that an idle one needs no buffer.
     std::span<char> scratch() noexcept { return scratch_; }
+    /// A socket's input stops growing at this size, and writers should pause when its output has reached it.
+    std::size_t window() const noexcept { return window_; }
+    void narrow_window(bool narrow) noexcept { window_ = narrow ? min_window : max_window; }
 
 private:
     friend class Event;
@@ -84,6 +89,7 @@ private:
     std::shared_ptr<Inbox> inbox_ = std::make_shared<Inbox>();
     Event inbox_event_;
     std::vector<char> scratch_;
+    std::size_t window_ = max_window;
 };
 
 /// Suspends one coroutine until something happens or a deadline passes. The coroutine checks which it was.

@@ -5,6 +5,7 @@
 #include <openssl/ssl.h>
 
 #include <netinet/tcp.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -16,6 +17,11 @@ namespace {
 
 constexpr std::size_t kept_buffer_bytes = 2048;
 constexpr std::size_t largest_write = 1 << 20;
+constexpr int kernel_unsent_bytes = 32 * 1024;
+/// The usual size of the kernel's full queues. The one for output takes a last write above its limit.
+constexpr std::size_t kernel_input_bytes = 128 * 1024, kernel_output_bytes = 64 * 1024;
+/// OpenSSL has one for each direction while it is in use, and both during the handshake.
+constexpr std::size_t tls_buffer_bytes = 18 * 1024;
 
 bool must_retry(int error) { return error == EAGAIN || error == EINTR; }
 
@@ -23,6 +29,15 @@ bool must_retry(int error) { return error == EAGAIN || error == EINTR; }
 
 Descriptor::~Descriptor() {
     if (number_ >= 0) ::close(number_);
+}
+
+std::size_t open_file_limit() noexcept {
+    rlimit limit{};
+    return ::getrlimit(RLIMIT_NOFILE, &limit) == 0 ? limit.rlim_cur : SIZE_MAX;
+}
+
+void limit_unsent_bytes(const Descriptor& socket) noexcept {
+    ::setsockopt(socket.get(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &kernel_unsent_bytes, sizeof kernel_unsent_bytes);
 }
 
 Socket::Socket(Loop& loop, Descriptor descriptor, TlsSession tls, bool connecting)
@@ -49,6 +64,7 @@ Result<std::unique_ptr<Socket>> Socket::connect(Loop& loop, const SocketAddress&
     if (descriptor.get() < 0 ||
         (::connect(descriptor.get(), &address.any, address.size()) != 0 && errno != EINPROGRESS))
         return Error(ErrorKind::unavailable, std::strerror(errno));
+    limit_unsent_bytes(descriptor);
     return std::make_unique<Socket>(loop, std::move(descriptor), std::move(tls), true);
 }
 
@@ -102,25 +118,38 @@ bool Socket::tls_can_continue(int result) noexcept {
 
 bool Socket::may_be_truncated() const noexcept { return tls_ && BIO_eof(SSL_get_rbio(tls_.get())) != 0; }
 
+std::size_t Socket::memory_bytes() const noexcept {
+    const std::size_t plain = input_.capacity() + output_.capacity() + (paused_ ? kernel_input_bytes : 0) +
+                              (is_blocked_ ? kernel_output_bytes : 0);
+    if (!tls_) return plain;
+    const std::size_t buffers = established() ? (SSL_has_pending(tls_.get()) == 1 ? 1 : 0) + (is_blocked_ ? 1 : 0) : 2;
+    return plain + tls_session_bytes + buffers * tls_buffer_bytes;
+}
+
+std::size_t Socket::input_room() const noexcept {
+    const std::size_t limit = std::max(allowed_input_, loop_.window());
+    return std::min(limit - std::min(limit, input().size()), loop_.scratch().size());
+}
+
 void Socket::poll() noexcept {
     if (ended_ || paused_) return;
     try {
         input_.erase(0, std::exchange(consumed_, 0));
-        if (tls_)
+        if (input_room() > 0 && tls_)
             read_tls();
-        else
+        else if (input_room() > 0)
             read_plain();
     } catch (const std::bad_alloc&) {
         end_input(false);
     }
-    if (ended_ || input_.size() < input_limit_) return;
+    if (ended_ || input_room() > 0) return;
     paused_ = true;
     readable_.disable();
 }
 
 void Socket::read_plain() {
     const auto buffer = loop_.scratch();
-    const auto size = ::recv(descriptor_.get(), buffer.data(), buffer.size(), 0);
+    const auto size = ::recv(descriptor_.get(), buffer.data(), input_room(), 0);
     if (size > 0) {
         input_.append(buffer.data(), static_cast<std::size_t>(size));
         bytes_read_ += static_cast<std::size_t>(size);
@@ -136,7 +165,7 @@ void Socket::read_plain() {
 void Socket::read_tls() {
     const auto buffer = loop_.scratch();
     do {
-        const int size = SSL_read(tls_.get(), buffer.data(), static_cast<int>(buffer.size()));
+        const int size = SSL_read(tls_.get(), buffer.data(), static_cast<int>(input_room()));
         if (size <= 0) {
             if (SSL_get_error(tls_.get(), size) == SSL_ERROR_ZERO_RETURN) return end_input(true);
             read_when_writable_ = SSL_want_write(tls_.get());
@@ -145,17 +174,17 @@ void Socket::read_tls() {
         }
         input_.append(buffer.data(), static_cast<std::size_t>(size));
         bytes_read_ += static_cast<std::size_t>(size);
-    } while (SSL_has_pending(tls_.get()) == 1 && input_.size() < input_limit_);
+    } while (SSL_has_pending(tls_.get()) == 1 && input_room() > 0);
 }
 
 void Socket::allow_input(std::size_t bytes) noexcept {
-    input_limit_ = std::max(bytes, window);
+    allowed_input_ = bytes;
     consume(0);  // resumes reading if the old limit had paused it
 }
 
 void Socket::consume(std::size_t bytes) noexcept {
     consumed_ += bytes;
-    if (!paused_ || input().size() >= input_limit_) return;
+    if (!paused_ || input_room() == 0) return;
     paused_ = false;
     readable_.enable();
     if (tls_ && SSL_has_pending(tls_.get()) == 1) readable_.trigger();
@@ -171,7 +200,7 @@ void Socket::flush() noexcept {
             sent_ += static_cast<std::size_t>(size);
             bytes_written_ += static_cast<std::size_t>(size);
         } else if (tls_ ? tls_can_continue(static_cast<int>(size)) : must_retry(errno)) {
-            awaits_writable_ = true;
+            awaits_writable_ = is_blocked_ = true;
             writable_.enable();
         } else {
             if (!tls_) note_error(std::strerror(errno));
@@ -179,6 +208,7 @@ void Socket::flush() noexcept {
         }
     }
     if (cannot_write_) sent_ = output_.size();
+    if (unsent() == 0) is_blocked_ = false;
     if (sent_ >= unsent()) output_.erase(0, std::exchange(sent_, 0));
 }
 

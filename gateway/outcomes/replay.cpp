@@ -7,6 +7,8 @@
 #include "identify/body/content_encoding.hpp"
 #include "path.hpp"
 
+#include <algorithm>
+
 namespace nebis::gateway {
 namespace {
 
@@ -48,6 +50,19 @@ void decode_if_not_accepted(Response& replay, const Head& request) {
     replay.body = *std::move(decoded);
     for (const char* name : {"Content-Encoding", "Content-Digest", "Repr-Digest", "Digest", "Content-MD5"})
         std::erase_if(replay.headers, [&](const Header& header) { return http::same_name(header.name, name); });
+}
+
+std::size_t max_replayed_bytes(const Response& replay) {
+    // A gzip stream ends with the size of its content, in little-endian order.
+    constexpr std::size_t size_bytes = 4;
+    const std::string_view body = replay.body;
+    const Header* coding = http::find_header(replay.headers, "Content-Encoding");
+    if (coding == nullptr || !base::equal_ignoring_case(coding->value, "gzip") || body.size() < size_bytes)
+        return body.size();
+    std::size_t decoded = 0;
+    for (std::size_t i = 1; i <= size_bytes; ++i)
+        decoded = decoded << 8 | static_cast<unsigned char>(body[body.size() - i]);
+    return std::max(body.size(), std::min(decoded, max_decoded_replay_bytes));
 }
 
 std::vector<Header> renamed_headers(const std::vector<Header>& headers, std::string_view from, std::string_view to) {

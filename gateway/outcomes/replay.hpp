@@ -12,6 +12,8 @@ void append_accept_encoding(std::string& out, const Route& route, const Head& re
 
 /// Decompresses a gzip body of up to 16 MiB if the request does not accept gzip.
 void decode_if_not_accepted(Response& replay, const Head& request);
+/// The size of the body, or of its decoded form if that is larger.
+std::size_t max_replayed_bytes(const Response& replay);
 
 /// Returns copies of the headers named `from`, with the name `to`.
 std::vector<Header> renamed_headers(const std::vector<Header>& headers, std::string_view from, std::string_view to);

@@ -21,6 +21,8 @@ public:
 private:
     /// Returns false if no connection could be accepted.
     bool accept_one() noexcept;
+    /// Returns false.
+    bool pause() noexcept;
 
     Descriptor port_;
     std::span<const std::unique_ptr<Worker>> workers_;

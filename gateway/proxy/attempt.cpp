@@ -3,9 +3,9 @@
 
 #include "base/ascii.hpp"
 #include "callers/fields.hpp"
+#include "capacity/body_budget.hpp"
 #include "headers.hpp"
 #include "outcomes/replay.hpp"
-#include "proxy/body_budget.hpp"
 #include "proxy/deliveries.hpp"
 #include "proxy/dtm.hpp"
 #include "proxy/forwarding.hpp"
@@ -79,8 +79,13 @@ void EngineCall::start(Request request, const Mailbox<Events>& events, std::stop
     // The engine runs the resolver on the handler's executor, and the resolver blocks.
     Executor& executor = route_.has_resolver ? *shared.blocking : inline_executor();
     AsyncOptions options{.answers = &inline_executor(), .caller_gone = std::move(caller_gone)};
-    std::function<void(Answer)> done = [sender = events.sender()](Answer answer) {
-        sender.send([answer = std::move(answer)](Events& slot) mutable { slot.answer = std::move(answer); });
+    std::function<void(Answer)> done = [sender = events.sender(), memory = shared.memory,
+                                        room = client_.room.response.bytes()](Answer answer) {
+        auto replay = count_replay(answer, memory, room);
+        sender.send([answer = std::move(answer), replay = std::move(replay)](Events& slot) mutable {
+            slot.answer = std::move(answer);
+            slot.replay = std::move(replay);
+        });
     };
     const Engine& engine = *client_.setup->engine;
     if (!is_slow_to_hash(client_))
@@ -94,7 +99,7 @@ void EngineCall::start(Request request, const Mailbox<Events>& events, std::stop
     });
 }
 
-Task<std::optional<Answer>> EngineCall::run(Request request) {
+Task<std::optional<Answer>> EngineCall::call_once(Request request) {
     if (route_.receipts && !route_.observes) co_await name_receipt(request);
     Mailbox<Events> events(client_.worker.loop, client_.waiter);
     std::stop_source caller_gone(std::nostopstate);
@@ -109,14 +114,15 @@ Task<std::optional<Answer>> EngineCall::run(Request request) {
                 co_await run_with_receipt(grant->completion);
                 continue;
             }
-            end_ = co_await relay_->run();
+            end_ = co_await relay_->run(std::exchange(slot_, {}));
             complete(grant->completion);
             continue;
         }
         if (client_.socket.ended() && caller_gone.request_stop()) continue;
-        co_await client_.waiter.until(Time::max());
+        co_await client_.wait(Time::max());
     }
     if (!events->answer) caller_gone.request_stop();
+    replay_ = std::move(events->replay);
     co_return std::move(events->answer);
 }
 
@@ -140,6 +146,7 @@ void EngineCall::prepare_relay(const Execution& execution) {
     for (const Header& header : identity_.headers) append_field(headers, header.name, header.value);
     client_.request_id = execution.request_id().empty() ? http::random_request_id() : execution.request_id();
     recording_.emplace(Relay::Recording{std::move(headers), route_.max_recorded_bytes, execution, enforced});
+    client_.has_only_copy = enforced;
     relay_.emplace(client_, route_.upstream, route_.timeout, &*recording_);
 }
 
@@ -181,6 +188,9 @@ void EngineCall::respond(Answer answer) {
     const Outcome outcome = answer.outcome;
     client_.outcome = answer.unprotected ? "passed" : to_string(outcome);
     if (answer.error && answer.error->code() == "other-credential") client_.outcome = "other_credential";
+    if (relay_ && !answer.recorded && !answer.unprotected)
+        client_.worker.room_queue.keep_counting(client_.room, recording_->execution.state());
+    if (relay_ && answer.recorded && !answer.failure && !relay_->is_too_large()) client_.has_only_copy = false;
     if (unrecorded_ && outcome == Outcome::fresh && !relay_->streaming()) {
         if (end_ == Relay::End::not_sent) client_.outcome = "not_sent";
         return client_.send(*std::move(unrecorded_));

@@ -7,15 +7,19 @@
 #include "proxy/dtm.hpp"
 #include "proxy/stripe.hpp"
 
+#include <algorithm>
+
 namespace nebis::gateway {
 
 Client::Client(Worker& owner, Descriptor descriptor, const SocketAddress& from)
     : worker(owner),
+      room(*owner.shared.memory),
       waiter(owner.loop),
       socket(owner.loop, std::move(descriptor),
              owner.setup->tls ? accept_session(owner.setup->tls) : TlsSession(nullptr, nullptr), false),
       address(from),
-      peer(from.host()) {
+      peer(from.host()),
+      body_bytes(owner.shared.buffered_bytes) {
     socket.set_waiter(&waiter);
     worker.clients.insert(this);
 }
@@ -26,9 +30,11 @@ Client::~Client() {
 }
 
 void Client::reset() noexcept {
-    if (counted_bytes > 0) worker.shared.buffered_bytes -= std::exchange(counted_bytes, 0);
-    if (counted_memory > 0) worker.shared.body_memory -= std::exchange(counted_memory, 0);
-    std::string().swap(body);
+    release_body();
+    room.request.set(0);
+    room.of_reserve.set(0);
+    note_lag(false);
+    earlier_lag_ = {};
     request.clear();
     upload = BodyReader();
     socket.shrink();
@@ -36,7 +42,7 @@ void Client::reset() noexcept {
     auth_cookies.clear();
     content_digest.clear();
     setup.reset();
-    keep_alive = forwarded = answered = is_unenforced = has_receipt = false;
+    keep_alive = forwarded = answered = is_unenforced = has_receipt = has_only_copy = false;
     status = 0;
     outcome = would = {};
     request_id.clear();
@@ -44,8 +50,59 @@ void Client::reset() noexcept {
     reason.clear();
 }
 
+void Client::release_body() noexcept {
+    std::string().swap(body);
+    body_bytes.set(0);
+    room.body.set(0);
+    room.response.set(0);
+}
+
+Waiter::Wait Client::suspend(Time deadline, bool awaits_input) noexcept {
+    socket.shrink();
+    const std::size_t body_beyond_room = body.capacity() - std::min(body.capacity(), room.body.bytes());
+    room.buffers.set(Room::connection_bytes + socket.memory_bytes() + upstream_bytes + body_beyond_room +
+                     upload.trailer().size());
+    // A result leaves the reserve only when it has been sent.
+    if (room.response.bytes() == 0) room.of_reserve.set(std::min(room.of_reserve.bytes(), room.buffers.bytes()));
+    worker.loop.narrow_window(worker.shared.memory->is_tight());
+    note_lag(awaits_input || socket.is_blocked());
+    return waiter.until(deadline);
+}
+
+void Client::note_lag(bool is_lagging) noexcept {
+    if (!is_lagging && !lagging_since_) return;
+    const Time now = Clock::now();
+    if (lagging_since_) {
+        earlier_lag_ += now - *lagging_since_;
+        lagging_since_.reset();
+        worker.room_queue.remove_lagging();
+    }
+    if (!is_lagging) return;
+    if (const auto moved = socket.bytes_read() + socket.bytes_written();
+        moved - moved_before_lag_ >= Loop::max_window) {
+        moved_before_lag_ = moved;
+        earlier_lag_ = {};
+    }
+    lagging_since_ = now;
+    worker.room_queue.add_lagging();
+}
+
+Clock::duration Client::lag(Time now) const noexcept {
+    return lagging_since_ ? earlier_lag_ + (now - *lagging_since_) : Clock::duration();
+}
+
+void Client::drop() noexcept {
+    const char* const detail = !socket.is_blocked() ? "its request was not complete"
+                               : has_only_copy      ? "it had not read a response that cannot be replayed"
+                                                    : "it had not read its response";
+    worker.shared.refusals.add_dropped_client(route_name(), detail);
+    is_dropped = true;
+    if (socket.is_blocked()) socket.abandon();
+    waiter.wake_later();
+}
+
 bool Client::decide_keep_alive() noexcept {
-    if (worker.shared.stopping.load(std::memory_order_relaxed)) keep_alive = false;
+    if (is_dropped || worker.shared.stopping.load(std::memory_order_relaxed)) keep_alive = false;
     // A body that has already arrived is skipped. Otherwise the connection closes, because the rest may never come.
     if (keep_alive && !upload.done() && request.framing == Framing::length &&
         socket.input().size() >= *request.content_length - upload.content_bytes())

@@ -18,6 +18,21 @@ std::string Shared::metrics(const Setup& setup) const {
     sample(connections);
     family("buffered_bytes", "gauge", "Bodies of protected requests in memory.");
     sample(buffered_bytes);
+    family("memory_bytes", "gauge", "What connections, bodies and responses count against the memory limit.");
+    sample(memory->used);
+    family("memory_limit_bytes", "gauge", "That limit.");
+    sample(memory->limit());
+    family("waiting_requests", "gauge", "Requests that wait for capacity.");
+    std::size_t waiting_for_memory = 0;
+    for (const Use use : all_uses) waiting_for_memory += memory->waiting(use).requests;
+    const auto word_of = [](Limit limit) { return std::string(limit_words[std::to_underlying(limit)]); };
+    sample(waiting_for_memory, "limit", word_of(Limit::memory));
+    sample(queued_requests, "limit", word_of(Limit::upstream_requests));
+    family("refusals_total", "counter", "Requests and connections that were refused for lack of capacity.");
+    for (std::size_t i = 0; i < limit_words.size(); ++i)
+        sample(refusals.count(static_cast<Limit>(i)), "limit", std::string(limit_words[i]));
+    family("dropped_clients_total", "counter", "Slow clients that were dropped to free memory.");
+    sample(refusals.dropped_clients());
     family("requests_total", "counter", "Requests by the class of their response.");
     for (std::size_t i = 0; i < responses.size(); ++i)
         sample(responses[i], "class", i == 0 ? "none" : std::to_string(i) + "xx");

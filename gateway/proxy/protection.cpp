@@ -4,10 +4,10 @@
 #include "base/digest.hpp"
 #include "base/input/substring.hpp"
 #include "base/rules/route_rules.hpp"
+#include "capacity/body_budget.hpp"
 #include "headers.hpp"
 #include "identify/request_forms.hpp"
 #include "proxy/attempt.hpp"
-#include "proxy/body_budget.hpp"
 #include "proxy/forwarding.hpp"
 #include "proxy/mismatch.hpp"
 #include "setup/engine_request.hpp"
@@ -18,35 +18,45 @@
 namespace nebis::gateway {
 namespace {
 
-/// Reads the whole body into `client.body`, as far as it has arrived.
-std::optional<Fault> take_body(Client& client, std::size_t limit) {
-    auto used = client.upload.read(client.socket.input(), client.body);
-    if (auto* fault = std::get_if<Fault>(&used)) return std::move(*fault);
-    client.socket.consume(std::get<std::size_t>(used));
-    if (client.request.content_length.value_or(client.body.size()) > limit)
-        return Fault{"body-too-large", "the body is larger than " + std::to_string(limit) + " bytes"};
-    if (!count_body(client)) return Fault{"overloaded", "too many large requests are in progress"};
-    return std::nullopt;
+bool is_above(const Client& client, std::size_t limit) {
+    return client.request.content_length.value_or(client.body.size()) > limit;
 }
 
-/// An empty word means that the client has left.
-Task<std::optional<Fault>> read_rest_of_body(Client& client, std::size_t limit) {
-    if (client.request.expects_continue && client.body.empty()) {
-        client.socket.output() += "HTTP/1.1 100 Continue\r\n\r\n";
-        client.socket.flush();
-    }
-    const Time started = Clock::now();
-    for (Time last = started; !client.upload.done();) {
+/// Reads the whole body into `client.body`. An empty word means that the client has left.
+Task<std::optional<Fault>> read_whole_body(Client& client, std::size_t limit, bool may_wait_for_room) {
+    bool owes_continue = client.request.expects_continue;
+    std::optional<Time> started;
+    for (Time last;;) {
+        const bool has_arrived = !client.socket.input().empty();
+        auto used = client.upload.read(client.socket.input(), client.body);
+        if (auto* fault = std::get_if<Fault>(&used)) co_return std::move(*fault);
+        client.socket.consume(std::get<std::size_t>(used));
+        if (is_above(client, limit))
+            co_return Fault{"body-too-large", "the body is larger than " + std::to_string(limit) + " bytes"};
+        if (!take_body_room(client)) {
+            const Time since = Clock::now();
+            auto refusal = co_await wait_for_body_room(client, may_wait_for_room);
+            if (refusal) co_return refusal;
+            last = Clock::now();
+            started = started ? *started + (last - since) : last;
+            if (!client.upload.done()) continue;
+        }
+        if (client.upload.done()) co_return std::nullopt;
+        if (std::exchange(owes_continue, false) && client.body.empty()) {
+            client.socket.output() += "HTTP/1.1 100 Continue\r\n\r\n";
+            client.socket.flush();
+        }
         if (client.socket.ended() || client.worker.aborting) co_return Fault();
+        if (client.is_dropped) co_return dropped_fault();
+        const Time now = Clock::now();
+        if (has_arrived || !started) last = now;
+        if (!started) started = now;
         // Each KiB earns a second, so that a trickle cannot hold memory for ever.
         const Time deadline =
-            std::min(last, started + std::chrono::seconds(client.body.size() / 1024)) + client.setup->client_timeout;
-        if (Clock::now() >= deadline) co_return Fault{"request-timeout", "the body arrived too slowly"};
-        co_await client.waiter.until(deadline);
-        if (!client.socket.input().empty()) last = Clock::now();
-        if (auto fault = take_body(client, limit)) co_return fault;
+            std::min(last, *started + std::chrono::seconds(client.body.size() / 1024)) + client.setup->client_timeout;
+        if (now >= deadline) co_return Fault{"request-timeout", "the body arrived too slowly"};
+        co_await client.wait_for_input(deadline);
     }
-    co_return std::nullopt;
 }
 
 Request request_of(const Client& client, const Match& match) {
@@ -245,6 +255,7 @@ public:
 private:
     bool never_refuses() const { return route_.observes && !match_.issues_token; }
     Request repeated_request(unsigned redirects = 0) const;
+    Task<std::optional<Answer>> call_engine(EngineCall& call, Request request, unsigned redirects = 0);
     Task<std::optional<Answer>> first_answer(EngineCall& call);
     /// Returns true if it has refused the request. Otherwise `answer` is the one to send.
     Task<bool> examine_mismatch(EngineCall& call, std::optional<Answer>& answer);
@@ -264,8 +275,7 @@ Task<std::optional<Refusal>> Protection::read_body() {
     // Adding a key must not lift the limit that the request has without one.
     if (match_.needs_key && client_.setup->max_upload_bytes > 0)
         limit = std::min(limit, client_.setup->max_upload_bytes);
-    std::optional<Fault> fault = take_body(client_, limit);
-    if (!fault && !client_.upload.done()) fault = co_await read_rest_of_body(client_, limit);
+    const std::optional<Fault> fault = co_await read_whole_body(client_, limit, !never_refuses());
     if (!fault) co_return std::nullopt;
     Refusal refusal;
     refusal.send = [&client = client_, fault = *fault] {
@@ -274,7 +284,8 @@ Task<std::optional<Refusal>> Protection::read_body() {
     };
     if (fault->word == "overloaded") refusal.would = Would::refuse_unavailable;
     if (fault->word == "body-too-large" || fault->word == "request-timeout") refusal.would = Would::refuse_request;
-    refusal.is_outside_roll_out = fault->word == "body-too-large" && route_.enforce_percent < 100 && !route_.webhook;
+    // An instance with more memory may have enforced a body that is within the route's limit.
+    refusal.is_outside_roll_out = is_above(client_, limit) && route_.enforce_percent < 100 && !route_.webhook;
     co_return refusal;
 }
 
@@ -358,19 +369,24 @@ Request Protection::repeated_request(unsigned redirects) const {
     return request;
 }
 
+Task<std::optional<Answer>> Protection::call_engine(EngineCall& call, Request request, unsigned redirects) {
+    const std::function<Request()> copy = [this, redirects] { return repeated_request(redirects); };
+    co_return co_await call.run(std::move(request), copy);
+}
+
 Task<std::optional<Answer>> Protection::first_answer(EngineCall& call) {
     const bool has_plain_key = identify::has_endpoint(request_, identify::RequestForms::Proxied::Endpoint::plain);
-    std::optional<Answer> answer = co_await call.run(std::move(request_));
+    std::optional<Answer> answer = co_await call_engine(call, std::move(request_));
     // It is for the service to reject the body.
     compares_bytes_ = answer && has_invalid_body(*answer) && !route_.key_header.empty();
-    if (compares_bytes_) answer = co_await call.run(repeated_request());
+    if (compares_bytes_) answer = co_await call_engine(call, repeated_request());
     if (!has_plain_key || !answer || !answer->error || answer->error->code() != "scheme-unknown") co_return answer;
     // The event has come to an endpoint with a query first, so this copy needs a key of its own too.
     auto lookup = client_.run_blocking(reservation_job(client_, repeated_request()));
     const std::optional<bool> is_reserved = co_await lookup;
     if (!is_reserved.value_or(false)) co_return answer;
     caller_.endpoint = "-";
-    answer = co_await call.run(repeated_request());
+    answer = co_await call_engine(call, repeated_request());
     co_return answer;
 }
 
@@ -390,7 +406,7 @@ Task<bool> Protection::examine_mismatch(EngineCall& call, std::optional<Answer>&
         if (found->cause == Mismatch::Cause::other_request) break;
         if (found->cause == Mismatch::Cause::may_run && round < 2) {
             redirects = found->redirects;
-            answer = co_await call.run(repeated_request(redirects));
+            answer = co_await call_engine(call, repeated_request(redirects), redirects);
         } else {
             answer->outcome = Outcome::in_progress;
             answer->message.clear();
@@ -412,7 +428,7 @@ Task<bool> Protection::ask_engine() {
         if (is_refused) co_return true;
     }
     if (!answer) {
-        client_.keep_alive = false;
+        if (client_.status == 0) client_.keep_alive = false;
         co_return true;
     }
     client_.would = answer->would;

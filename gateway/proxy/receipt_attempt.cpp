@@ -6,6 +6,8 @@
 #include "proxy/attempt.hpp"
 #include "setup/engine_request.hpp"
 
+#include <algorithm>
+
 namespace nebis::gateway {
 namespace {
 
@@ -48,7 +50,7 @@ Task<bool> EngineCall::name_receipt(Request& request) {
     Receipts& receipts = *route_.receipts;
     if (receipts.claim_table_question()) client_.worker.shared.blocking->post(table_job(route_.receipts));
     while (receipts.awaits_table() && !client_.worker.aborting)
-        co_await client_.waiter.until(Clock::now() + table_poll_interval);
+        co_await client_.wait(Clock::now() + table_poll_interval);
     receipt_id_ = receipts.new_id();
     set_receipt(request, receipt_id_, target_digest(client_.request.target));
     co_return true;
@@ -62,7 +64,7 @@ Task<bool> EngineCall::run_with_receipt(const Completion& completion) {
         client_.has_receipt = true;
         recording_->receipt_path = std::move(run.target);
         recording_->headers += run.headers;
-        end_ = co_await relay_->run();
+        end_ = co_await relay_->run(std::exchange(slot_, {}));
         verdict = relay_->verdict();
         report_verdict(receipts, verdict);
     }
@@ -102,6 +104,8 @@ Task<bool> EngineCall::close_attempt(const Completion& completion, std::optional
             identify::set_evidence(recording_->execution, identify::decided_by_receipt);
         if (!relay_->streaming()) end_ = Relay::End::complete;
         lost_body_ = closing->response.tombstone;
+        Hold& room = client_.room.response;
+        room.set(std::max(room.bytes(), Memory::copies * closing->response.body.size()));
         record(completion, std::move(closing->response));
         co_return true;
     }

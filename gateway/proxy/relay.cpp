@@ -16,8 +16,6 @@ constexpr unsigned most_interim_responses = 1000;
 constexpr std::chrono::milliseconds stream_after(250);
 constexpr const char* invalid_response = "the upstream sent an invalid response";
 
-/// A client that has closed its side may still wait for the response, but not through a silence of this length.
-constexpr std::chrono::seconds half_close_grace(1);
 /// At a stop, how long a subscription or an upgraded connection stays open. Its client will connect again.
 constexpr std::chrono::seconds subscription_grace(2);
 
@@ -34,7 +32,7 @@ std::uint64_t traffic(const Socket& socket) noexcept { return socket.bytes_read(
 
 /// Moves what `to` has room for, and passes the end of the stream on. Returns true if it moved something.
 bool copy_stream(Socket& from, Socket& to) {
-    const std::size_t size = to.unsent() < Socket::window ? from.input().size() : 0;
+    const std::size_t size = to.has_output_room() ? from.input().size() : 0;
     to.output() += from.input().substr(0, size);
     from.consume(size);
     to.flush();
@@ -52,12 +50,13 @@ Relay::Relay(Client& client, const std::shared_ptr<const Upstream>& upstream, st
       call_(recording),
       recording_(recording && recording->enforced ? recording : nullptr) {}
 
-Task<Relay::End> Relay::run() {
+Task<Relay::End> Relay::run(Balancer::Slot slot) {
     Reuse reuse = !recording_ ? Reuse::unverified : upstream_->reuse_for_protected ? Reuse::verified : Reuse::never;
     try {
         for (std::uint64_t seen = UINT64_MAX;;) {
             if (!link_.socket) {
-                link_ = co_await connect_upstream(client_, *upstream_, std::exchange(reuse, Reuse::never), timeout_);
+                link_ = co_await connect_upstream(client_, *upstream_, std::exchange(reuse, Reuse::never),
+                                                  std::exchange(slot, {}), max_wait_for_slot());
                 // Connecting may have outlasted the lease, and then another attempt may own the key.
                 if (!link_.socket || client_.worker.aborting || (recording_ && !recording_->execution.holds_lease()))
                     co_return resent_ ? End::broken : End::not_sent;
@@ -68,8 +67,13 @@ Task<Relay::End> Relay::run() {
             const std::size_t buffered = service.input().size() + client_.socket.input().size();
             const std::uint64_t written = service.bytes_written() + client_.socket.bytes_written();
             if (const auto end = advance()) {
+                client_.upstream_bytes = 0;
                 if (!std::exchange(wants_resend_, false)) co_return *end;
                 resent_ = true;
+                continue;
+            }
+            if (lacks_room_) {
+                co_await wait_for_room_to_keep();
                 continue;
             }
             // A write may have made room for input that is already here.
@@ -82,7 +86,9 @@ Task<Relay::End> Relay::run() {
             const Time give_up = give_up_at(), due = deadline();
             if (now >= give_up) co_return End::client_failed;
             if (now < due) {
-                co_await client_.waiter.until(std::min(due, give_up));
+                count_buffers();
+                const Time until = std::min(due, give_up);
+                co_await (waits_for_upload() ? client_.wait_for_input(until) : client_.wait(until));
             } else if (const auto end = on_deadline()) {
                 co_return *end;
             }
@@ -90,16 +96,36 @@ Task<Relay::End> Relay::run() {
     } catch (const std::bad_alloc&) {
         cause_ = "the gateway ran out of memory before the response was complete";
         link_.socket.reset();
-        link_.overloaded = true;
+        link_.refusal = Fault{"overloaded", {}};
+        client_.worker.shared.refusals.add(Limit::memory, client_.route_name(), cause_);
     }
     co_return client_.forwarded ? End::broken : End::not_sent;
+}
+
+std::optional<std::chrono::milliseconds> Relay::max_wait_for_slot() const noexcept {
+    if (recording_ && recording_->execution.fencing_token() != 0) return std::nullopt;
+    return timeout_;
+}
+
+/// A stream may last for long, so it keeps the room for its largest size only while it needs the reserve.
+void Relay::give_back_unused_room() noexcept {
+    Room& room = client_.room;
+    if (room.of_reserve.bytes() > 0 && client_.worker.shared.memory->is_tight()) return;
+    room.of_reserve.set(0);
+    room.response.set(std::min(room.response.bytes(), Memory::copies * kept_.size()));
+}
+
+void Relay::count_buffers() {
+    std::string().swap(piece_);
+    link_.socket->shrink();
+    if (streaming_ && response_.framing != Framing::length) give_back_unused_room();
+    client_.upstream_bytes = link_.socket->memory_bytes() + Memory::copies * response_.text.size();
 }
 
 void Relay::start_request() {
     Socket& service = *link_.socket;
     const Instance& instance = *link_.slot.instance();
     if (client_.worker.shared.access_log.enabled()) client_.instance = instance.state->name;
-    service.allow_input(longest_response_head + 1);
     written_before_ = service.bytes_written();
     chunked_upload_ = client_.request.framing == Framing::chunked &&
                       (!client_.upload.done() || (!recording_ && !parse_trailer(client_.upload.trailer()).empty()));
@@ -123,8 +149,8 @@ bool Relay::may_resend() const noexcept {
 /// In pieces, so that the socket never holds a second copy of a large body.
 void Relay::send_buffered_body() {
     Socket& service = *link_.socket;
-    if (unsent_body_.empty() || service.unsent() >= Socket::window) return;
-    const std::string_view piece = unsent_body_.substr(0, Socket::window);
+    if (unsent_body_.empty() || !service.has_output_room()) return;
+    const std::string_view piece = unsent_body_.substr(0, client_.worker.loop.window());
     if (chunked_upload_)
         append_chunk(service.output(), piece);
     else
@@ -149,7 +175,7 @@ std::optional<Relay::End> Relay::upload() {
     Socket& service = *link_.socket;
     send_buffered_body();
     if (upload_ended_ || !unsent_body_.empty()) return std::nullopt;
-    if (!client_.upload.done() && service.unsent() < Socket::window && !client_.socket.input().empty())
+    if (!client_.upload.done() && service.has_output_room() && !client_.socket.input().empty())
         if (auto end = forward_input()) return end;
     upload_ended_ = client_.upload.done();
     if (upload_ended_ && chunked_upload_) append_last_chunk(service.output(), client_.upload.trailer(), &client_);
@@ -174,6 +200,7 @@ std::optional<Relay::End> Relay::read_head() {
         const std::size_t length = response_head_length(service.input());
         if ((length == 0 ? service.input().size() : length) > longest_response_head)
             return fail(End::broken, invalid_response, "its headers are too large");
+        if (length == 0 && service.is_paused()) service.allow_input(2 * service.input().size());
         if (length == 0 && !service.ended()) return std::nullopt;
         if (length == 0) {
             if (service.certificate_refused())
@@ -188,6 +215,7 @@ std::optional<Relay::End> Relay::read_head() {
         if (const auto fault = parse_response(service.input().substr(0, length), client_.request.method, response_))
             return fail(End::broken, invalid_response, fault->detail);
         service.consume(length);
+        service.allow_input(0);
         if (response_.status == 101) {
             const auto offered = call_ ? std::string_view() : allowed_upgrade(client_);
             if (offered.empty() || !client_.upload.done() || !base::equal_ignoring_case(response_.upgrade, offered))
@@ -199,7 +227,7 @@ std::optional<Relay::End> Relay::read_head() {
         if (has_head_) break;
         if (++interim_responses_ > most_interim_responses)
             return fail(End::broken, invalid_response, "too many interim responses");
-        if (!recording_ && client_.request.version == 11 && client_.socket.unsent() < Socket::window)
+        if (!recording_ && client_.request.version == 11 && client_.socket.has_output_room())
             append_response_head(client_, response_, Framing::none, false);
     }
     return std::nullopt;
@@ -220,8 +248,10 @@ std::optional<Relay::End> Relay::start_download() {
         base::equal_ignoring_case(response_.value("Content-Type").substr(0, event_stream.size()), event_stream);
     is_stream_ = is_event_stream_ || (response_.framing != Framing::length &&
                                       (!recording_ || is_stream_type(response_.value("Content-Type"))));
+    too_large_ =
+        recording_ && response_.framing == Framing::length && *response_.content_length > recording_->max_bytes;
     // Only a chunked response can carry the trailers that the service announces.
-    if (!recording_ || is_event_stream_ || response_.find("Trailer")) start_streaming();
+    if (!recording_ || too_large_ || is_event_stream_ || response_.find("Trailer")) start_streaming();
     if (!streaming_ && response_.framing != Framing::length) stream_at_ = Clock::now() + stream_after;
     return std::nullopt;
 }
@@ -230,7 +260,9 @@ std::optional<Relay::End> Relay::download() {
     Socket& service = *link_.socket;
     if (!std::exchange(has_body_reader_, true))
         if (auto end = start_download()) return end;
-    if (client_.socket.unsent() >= Socket::window && streaming_) return std::nullopt;
+    // What can be recorded is read at the service's pace, and the rest at the client's.
+    const bool keeps = recording_ && !too_large_;
+    if (keeps ? !has_room_to_keep() : !client_.socket.has_output_room()) return std::nullopt;
     piece_.clear();
     const auto used = download_.read(service.input(), piece_);
     if (const auto* fault = std::get_if<Fault>(&used)) return fail(End::broken, invalid_response, fault->detail);
@@ -241,16 +273,7 @@ std::optional<Relay::End> Relay::download() {
     if (service.ended() && !service.broken()) download_.end_of_stream();
     if (withholds_ && download_.content_bytes() > max_withheld_bytes)
         return fail(End::broken, invalid_response, "an error has more than 1 MiB");
-    if (recording_ && !too_large_) {
-        too_large_ = !withholds_ && download_.content_bytes() > recording_->max_bytes;
-        if (too_large_ && !streaming_) start_streaming();
-        if (too_large_)
-            std::string().swap(kept_);
-        else if (kept_.empty() && !streaming_)
-            kept_.swap(piece_);
-        else
-            kept_ += piece_;
-    }
+    if (keeps) keep_piece();
     if (download_.done()) {
         release_link();
         return End::complete;
@@ -258,6 +281,42 @@ std::optional<Relay::End> Relay::download() {
     if (streaming_) send_content(piece_);
     if (!service.ended()) return std::nullopt;
     return fail(End::broken, "the upstream closed the connection within its response", service.error());
+}
+
+bool Relay::has_room_to_keep() {
+    const std::size_t arrived = download_.content_bytes() + link_.socket->input().size();
+    const bool is_known = response_.framing == Framing::length && !withholds_;
+    lacks_room_ = !take_room_for_result(client_, is_known ? *response_.content_length : arrived);
+    return !lacks_room_;
+}
+
+/// The time is not the service's, so it counts neither as its silence nor as that of a stream.
+Task<bool> Relay::wait_for_room_to_keep() {
+    const std::size_t limit = withholds_ ? max_withheld_bytes : recording_->max_bytes;
+    const Time since = Clock::now();
+    count_buffers();
+    // The input includes its framing, and its end may pass the limit.
+    const bool is_exact = response_.framing == Framing::length && !withholds_;
+    const std::size_t input = std::max(link_.socket->input().size(), Loop::max_window);
+    co_await wait_for_room_for_result(client_, is_exact ? *response_.content_length : limit + input);
+    lacks_room_ = false;
+    last_progress_ = Clock::now();
+    if (stream_at_ != Time::max()) stream_at_ += last_progress_ - since;
+    co_return true;
+}
+
+void Relay::keep_piece() {
+    too_large_ = !withholds_ && download_.content_bytes() > recording_->max_bytes;
+    if (too_large_) {
+        if (!streaming_) start_streaming();
+        std::string().swap(kept_);
+        client_.room.response.set(0);
+    } else if (kept_.empty() && !streaming_ && download_.done()) {
+        kept_.swap(piece_);
+    } else {
+        if (response_.framing == Framing::length && !withholds_) kept_.reserve(*response_.content_length);
+        kept_ += piece_;
+    }
 }
 
 void Relay::start_streaming() {
@@ -287,6 +346,7 @@ std::optional<Relay::End> Relay::check_client() {
             return fail(End::timed_out, "the upstream was still responding when the lease ended");
         return std::nullopt;
     }
+    if (client_.is_dropped && !socket.cannot_write()) return fail_client({"request-timeout", dropped_fault().detail});
     const bool cut_off = socket.ended() && (is_event_stream_ || (!client_.upload.done() && socket.input().empty()));
     return socket.cannot_write() || cut_off ? std::optional(End::client_failed) : std::nullopt;
 }
@@ -372,7 +432,9 @@ void Relay::release_link() {
     const Socket& service = *link_.socket;
     const bool clean = response_.keep_alive && upload_ended_ && service.unsent() == 0 && service.input().empty() &&
                        !service.ended() && !service.cannot_write();
-    if (clean && (!recording_ || upstream_->reuse_for_protected))
+    // Idle connections are not counted, and those with TLS are large.
+    const bool has_room = !service.secure() || !client_.worker.shared.memory->is_tight();
+    if (clean && has_room && (!recording_ || upstream_->reuse_for_protected))
         client_.worker.pool.put(*upstream_, link_.slot.instance(), std::move(link_.socket),
                                 response_.keep_alive_timeout);
     const bool unavailable = (response_.status >= 502 && response_.status <= 504) ||
@@ -405,8 +467,8 @@ void Relay::break_off() noexcept {
 void Relay::report(End end) {
     if (end == End::client_failed) client_.keep_alive = false;
     if (streaming_) return break_off();
-    if (end == End::not_sent && link_.overloaded)
-        client_.refuse("overloaded", "too many requests are in progress");
+    if (end == End::not_sent && link_.refusal)
+        client_.refuse(link_.refusal->word, link_.refusal->detail);
     else if (end == End::not_sent)
         client_.refuse("upstream-unreachable");
     else if (end != End::client_failed)
@@ -417,9 +479,8 @@ void Relay::report(End end) {
 
 Task<bool> Relay::tunnel() {
     Socket &service = *link_.socket, &client = client_.socket;
-    service.allow_input(0);
     client_.keep_alive = false;
-    for (std::uint64_t seen = UINT64_MAX; !client_.worker.aborting;) {
+    for (std::uint64_t seen = UINT64_MAX; !client_.worker.aborting && !client_.is_dropped;) {
         const bool up = copy_stream(client, service), down = copy_stream(service, client);
         if (up || down) continue;
         if (service.cannot_write() && client.cannot_write()) break;
@@ -431,7 +492,8 @@ Task<bool> Relay::tunnel() {
             last_progress_ + (service.ended() || client.ended() ? setup.client_timeout : setup.stream_timeout);
         if (client_.worker.draining) deadline = std::min(deadline, client_.worker.draining_since + subscription_grace);
         if (now >= deadline) break;
-        co_await client_.waiter.until(deadline);
+        count_buffers();
+        co_await client_.wait(deadline);
     }
     co_return true;
 }

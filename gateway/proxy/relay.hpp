@@ -38,12 +38,20 @@ public:
     Relay(Client& client, const std::shared_ptr<const Upstream>& upstream, std::chrono::milliseconds timeout,
           const Recording* recording);
 
-    Task<End> run();
+    ~Relay() { client_.upstream_bytes = 0; }
+    Relay(const Relay&) = delete;
+    Relay& operator=(const Relay&) = delete;
+
+    /// A request that has claimed its key never waits for a slot. It brings one, or takes one that is free.
+    Task<End> run(Balancer::Slot slot = {});
     /// After `upgraded`: copies bytes both ways until the peers have finished.
     Task<bool> tunnel();
 
     /// Whether the client has been sent the response's head.
     bool streaming() const noexcept { return streaming_; }
+    /// After `not_sent`: all instances were at `max-requests`, and the request could not wait.
+    bool lacked_slot() const noexcept { return link_.lacks_slot; }
+    bool is_too_large() const noexcept { return too_large_; }
     /// After `broken` or `timed_out`: why, for operators. It starts with "the upstream " if that is what failed.
     const char* cause() const noexcept { return cause_; }
     /// With a receipt: what the response's head said, even if its body was lost. `failed` if there was none.
@@ -67,6 +75,12 @@ private:
     std::optional<End> read_head();
     std::optional<End> download();
     std::optional<End> start_download();
+    bool has_room_to_keep();
+    void keep_piece();
+    Task<bool> wait_for_room_to_keep();
+    void give_back_unused_room() noexcept;
+    void count_buffers();
+    std::optional<std::chrono::milliseconds> max_wait_for_slot() const noexcept;
     bool has_receipt() const noexcept { return recording_ && !recording_->receipt_path.empty(); }
     void start_streaming();
     void send_content(std::string_view content);
@@ -102,6 +116,7 @@ private:
     bool withholds_ = false;  ///< the response is never streamed, because a receipt may replace it
     bool is_stream_ = false;  ///< it may be silent for `stream-timeout-millis`
     bool chunked_upload_ = false, upload_ended_ = false, wants_resend_ = false, resent_ = false;
+    bool lacks_room_ = false;  ///< to keep more of the response
 };
 
 }  // namespace nebis::gateway

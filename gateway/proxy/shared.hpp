@@ -2,7 +2,10 @@
 #pragma once
 
 #include "base/handler_pool.hpp"
+#include "capacity/memory.hpp"
+#include "capacity/refusals.hpp"
 #include "failure_log.hpp"
+#include "net/socket.hpp"
 #include "proxy/access_log.hpp"
 
 #include <array>
@@ -48,8 +51,12 @@ struct Shared {
 
     std::atomic<bool> stopping{false};
     std::atomic<std::size_t> connections{0}, buffered_bytes{0};
-    /// The most that those bodies can take with their copies, and their share of the process's memory limit.
-    std::atomic<std::size_t> body_memory{0}, max_body_memory{SIZE_MAX};
+    std::atomic<std::size_t> queued_requests{0};  ///< those that wait for an instance below `max-requests`
+    /// The engine's threads may still count a replay after the gateway has gone.
+    const std::shared_ptr<Memory> memory = std::make_shared<Memory>();
+    std::size_t spare_memory = SIZE_MAX;  ///< what the process's limits left at the start
+    const std::size_t max_open_files = open_file_limit();
+    Refusals refusals{log_engine};
     std::array<std::atomic<std::uint64_t>, 6> responses{};  ///< by the first digit of the status; 0: none was sent
     std::array<std::atomic<std::uint64_t>, 4> upstream_failures{};
     std::atomic<std::uint64_t> reloads{0}, failed_reloads{0}, differing_deliveries{0};

@@ -2,6 +2,7 @@
 // The life of a client's connection: read a request, dispatch it, send the response, and close in an orderly way.
 #include "proxy/worker.hpp"
 
+#include "capacity/patience.hpp"
 #include "headers.hpp"
 #include "proxy/forwarding.hpp"
 #include "proxy/protection.hpp"
@@ -21,7 +22,6 @@ constexpr std::chrono::seconds first_request_grace(1);
 void begin_request(Client& client) {
     client.setup = client.worker.setup;
     client.trusted = client.setup->trusts(client.address);
-    client.socket.allow_input(client.setup->head_limits.max_bytes + 2);
 }
 
 /// Returns false if no further request comes.
@@ -37,9 +37,9 @@ Task<bool> await_request(Client& client, bool is_first) {
         if (!socket.input().empty() && (socket.input() != "\r" || socket.ended())) co_return true;
         Time deadline = since + (is_first ? worker.setup->header_timeout : worker.setup->idle_timeout);
         if (worker.draining) deadline = is_first ? std::min(deadline, since + first_request_grace) : since;
-        if (socket.ended()) break;
+        if (socket.ended() || client.is_dropped) break;
         if (Clock::now() < deadline) {
-            co_await client.waiter.until(deadline);
+            co_await (socket.established() ? client.wait(deadline) : client.wait_for_input(deadline));
             continue;
         }
         if (socket.established()) socket.poll();
@@ -60,11 +60,20 @@ Task<std::optional<Fault>> read_request_head(Client& client, Time started) {
         if (const auto* length = std::get_if<std::size_t>(&found)) {
             auto fault = parse_request(input.substr(0, *length), client.request);
             client.socket.consume(*length);
+            client.socket.allow_input(0);
             co_return fault;
         }
         if (client.socket.ended() || client.worker.aborting) co_return Fault();
         if (Clock::now() >= deadline) co_return Fault{"request-timeout", "the headers did not arrive in time"};
-        co_await client.waiter.until(deadline);
+        if (client.is_dropped) co_return dropped_fault();
+        if (client.socket.is_paused()) {
+            const std::size_t allowed = std::min(2 * input.size(), client.setup->head_limits.max_bytes + 2);
+            auto refusal =
+                co_await wait_for_room(client, client.room.request, Use::small, Room::request_bytes(allowed));
+            if (refusal) co_return refusal;
+            client.socket.allow_input(allowed);
+        }
+        co_await client.wait_for_input(deadline);
     }
 }
 
@@ -103,6 +112,12 @@ bool enforces_any_route(const Setup& setup) {
     });
 }
 
+bool refuse_unread(Client& client, Fault fault) {
+    client.keep_alive = false;
+    client.refuse(fault.word, std::move(fault.detail));
+    return true;
+}
+
 bool needs_protection(const Match& match, const Head& request) {
     const Route* route = match.route;
     if (!route || !route->protects) return false;
@@ -111,6 +126,12 @@ bool needs_protection(const Match& match, const Head& request) {
 }
 
 Task<bool> dispatch(Client& client) {
+    const Use use = client.request.content_length > Memory::max_small_bytes ? Use::large : Use::small;
+    if (const std::size_t bytes = Room::request_bytes(client.request.text.size());
+        !take_room(client, client.room.request, use, bytes)) {
+        auto refusal = co_await wait_for_room(client, client.room.request, use, bytes);
+        if (refusal) co_return refuse_unread(client, *std::move(refusal));
+    }
     if (answer_preflight(client) || answer_as_last_hop(client)) co_return true;
     const Setup& setup = *client.setup;
     const Match match = setup.router.find(client.request, client.request.method);
@@ -144,6 +165,11 @@ Task<bool> dispatch(Client& client) {
     } else if (setup.max_upload_bytes > 0 && client.request.content_length > setup.max_upload_bytes) {
         client.refuse("body-too-large", "the body is larger than " + std::to_string(setup.max_upload_bytes) + " bytes");
     } else {
+        // It may fill the buffers of both connections, so it must not start in the share of small requests.
+        if (client.request.framing == Framing::chunked && !client.upload.done()) {
+            auto refusal = co_await wait_for_room(client, client.room.body, Use::large, Loop::min_window);
+            if (refusal) co_return refuse_unread(client, *std::move(refusal));
+        }
         client.outcome = "passed";
         Relay relay(client, upstream, match.route ? match.route->timeout : upstream->timeout, nullptr);
         const Relay::End end = co_await relay.run();
@@ -158,11 +184,9 @@ Task<bool> dispatch(Client& client) {
 }
 
 void refuse_for_resources(Client& client, const std::exception& failure) {
-    std::string().swap(client.body);
+    client.release_body();
     client.keep_alive = false;
-    client.worker.shared.connection_log.write(
-        {}, client.request_id,
-        std::string(failure.what()) + "; lower gateway.max-buffered-bytes or give the process more memory");
+    client.worker.shared.refusals.add(Limit::memory, client.route_name(), failure.what());
     client.refuse(client.forwarded ? "upstream-failed" : "overloaded", "the gateway is out of resources");
 }
 
@@ -174,7 +198,7 @@ Task<bool> send_rest(Client& client) {
         if (client.worker.aborting || Clock::now() >= last + client.setup->client_timeout)
             socket.abandon();
         else
-            co_await client.waiter.until(last + client.setup->client_timeout);
+            co_await client.wait(last + client.setup->client_timeout);
     }
     co_return true;
 }
@@ -221,12 +245,13 @@ Task<bool> close_gently(Client& client, bool more_may_come) {
         socket.consume(socket.input().size());
         const Time deadline = std::min(limit, last + linger_pause);
         if (Clock::now() >= deadline) break;
-        co_await client.waiter.until(deadline);
+        co_await client.wait(deadline);
     }
     co_return true;
 }
 
-Task<bool> serve_requests(Client& client, bool over_limit) {
+Task<bool> serve_requests(Client& client, Welcome welcome) {
+    const bool over_limit = welcome != Welcome::serve;
     bool more_may_come = false;
     for (bool is_first = true;; is_first = false) {
         // A refusal does not wait for the request, unless TLS has to be set up first.
@@ -255,35 +280,42 @@ Task<bool> serve_requests(Client& client, bool over_limit) {
                 refuse_for_resources(client, failure);
             }
         }
+        client.release_body();
         if (client.route && client.route->protects && !client.worker.aborting)
             client.socket.flush_soon();
         else
             client.socket.flush();
-        if (client.socket.unsent() > 0) co_await send_rest(client);
+        if (client.socket.unsent() > 0 && welcome != Welcome::refuse_at_once) co_await send_rest(client);
         log_request(client, started, written_before);
-        const bool continues = client.keep_alive && !client.socket.cannot_write() && skip_body(client);
+        const bool continues =
+            client.keep_alive && !client.is_dropped && !client.socket.cannot_write() && skip_body(client);
         more_may_come = !continues && (fault || !client.upload.done());
         client.reset();
         if (!continues) break;
     }
-    co_return co_await close_gently(client, more_may_come);
+    if (welcome != Welcome::refuse_at_once) co_return co_await close_gently(client, more_may_come);
+    client.socket.poll();  // so that the close is no reset if the request has arrived
+    co_return true;
 }
 
-Detached run_connection(Worker& worker, Descriptor descriptor, SocketAddress peer, bool over_limit) {
+Detached run_connection(Worker& worker, Descriptor descriptor, SocketAddress peer, Welcome welcome) {
+    const std::size_t refused = welcome == Welcome::serve ? 0 : 1;
+    worker.refused_connections += refused;
     try {
         Client client(worker, std::move(descriptor), peer);
-        co_await serve_requests(client, over_limit);
+        co_await serve_requests(client, welcome);
     } catch (const std::exception& failure) {
         worker.shared.connection_log.write({}, {}, failure.what());
     }
+    worker.refused_connections -= refused;
     --worker.shared.connections;
 }
 
 }  // namespace
 
-void Worker::serve(Descriptor descriptor, const SocketAddress& peer, bool over_limit) noexcept {
+void Worker::serve(Descriptor descriptor, const SocketAddress& peer, Welcome welcome) noexcept {
     try {
-        run_connection(*this, std::move(descriptor), peer, over_limit);
+        run_connection(*this, std::move(descriptor), peer, welcome);
     } catch (const std::bad_alloc&) {
         --shared.connections;
     }

@@ -73,14 +73,14 @@ std::vector<DriverKey> listener_keys() {
             "`max-request-bytes`.",
             0, std::int64_t{1} << 50),
         key(Kind::bytes, "max-buffered-bytes", "536870912",
-            "The limit for the bodies of all protected requests in progress. Each counts "
-            "four times its size, which covers its copies and its hashing. Above it: 503.",
+            "The memory for all connections, bodies and responses; less than 16 MiB counts as 16 MiB. A request "
+            "without room waits, and then gets 503. A protected body above an eighth of it gets 413.",
             1024, std::int64_t{1} << 40),
         millis_key("header-timeout-millis", "30000",
                    "The time for the TLS handshake and a request's headers. Then: 408."),
         millis_key("client-timeout-millis", "60000",
                    "The longest pause while a client sends a body (then: 408) or reads a response. A protected body "
-                   "must also arrive at 1 KiB a second on average."),
+                   "must also arrive at 1 KiB a second on average. Also the longest wait for memory (then: 503)."),
         millis_key("idle-timeout-millis", "75000", "How long a client's connection stays open between requests."),
         millis_key("stream-timeout-millis", "3600000", "The longest silence in a stream or an upgraded connection.", 1,
                    168 * hour_millis),

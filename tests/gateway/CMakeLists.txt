@@ -14,7 +14,7 @@ if(TARGET nebis)
         nebis_script_test(gateway.${topic} COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/${topic}_test.py" $<TARGET_FILE:nebis>
                           LABELS integration TIMEOUT 600 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1 TIER 2)
     endforeach()
-    foreach(topic IN ITEMS incidents instances outages transparency)
+    foreach(topic IN ITEMS capacity incidents instances outages transparency)
         nebis_script_test(gateway.${topic} COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/${topic}_test.py" $<TARGET_FILE:nebis>
                           LABELS integration TIMEOUT 300 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
     endforeach()
@@ -22,6 +22,12 @@ if(TARGET nebis)
         nebis_script_test(gateway.${topic} COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/${topic}_test.py" $<TARGET_FILE:nebis>
                           LABELS integration TIMEOUT 600 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1 TIER 2)
     endforeach()
+    nebis_script_test(gateway.slow_clients
+        COMMAND "${Nebis_SOURCE_DIR}/bench/gateway/slow-clients" $<TARGET_FILE:nebis> --only gateway --clients 400
+                --set budget-millis=9s
+        LABELS integration TIMEOUT 300 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1 TIER 2)
+    nebis_script_test(gateway.unread_responses COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/unread_responses_test.py" $<TARGET_FILE:nebis>
+                      LABELS integration long TIMEOUT 300 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
     nebis_script_test(gateway.init
         COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run --strict postgres redis -- "${CMAKE_CURRENT_SOURCE_DIR}/init_test.py" $<TARGET_FILE:nebis>
         LABELS integration TIMEOUT 300 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)

@@ -18,6 +18,7 @@ class Sizes(GatewayTest):
             self.assert_fresh(connection.send(request("GET", "/")).response())
         self.assert_problem(self.get(), 503, "overloaded")
         self.assertEqual(self.gateway.admin("/livez").status, 200)
+        self.assertEqual(self.gateway.metric('nebis_gateway_refusals_total{limit="max-connections"}'), 1)
         connections[0].close()
         eventually(lambda: self.get().status == 201, "a free place")
 
@@ -53,23 +54,24 @@ class Sizes(GatewayTest):
                 self.assert_fresh(self.post("k1", b"x" * limit, TEXT, target))
         self.assert_runs(2)
 
-    def test_buffered_bodies(self):
-        self.start(max_buffered_bytes=400_000)  # a body counts four times
-        body = b"x" * 60_000
-        gate = self.hold()
-        first = self.begin("k1", body, TEXT)
-        self.assert_problem(self.post("k2", body, TEXT), 503, "overloaded")
-        gate.set()
-        self.assert_fresh(first.response())
-        for key in range(5):
+    def test_abandoned_bodies_release_their_memory(self):
+        self.start(max_buffered_bytes="16MiB")
+        body = b"x" * (2 << 20)  # only one fits
+        for key in range(3):
             self.connect().send(order(key, body, TEXT)[:-1]).close()
-        for key in range(5):
-            eventually(lambda key=key: self.post(key, body, TEXT).status == 201, "the memory to be released")
+        for key in range(3):
+            self.assert_fresh(self.post(key, body, TEXT))
 
     def test_new_keys(self):
         self.start(routes={"orders": route(caller="api-key", quota={"new_keys": 2, "window_millis": "1h"})})
         ada = {"X-Api-Key": "ada"}
         self.assertEqual([self.post(key, headers=ada).status for key in (1, 2, 3, 1)], [201, 201, 429, 201])
+
+    def test_each_credential_has_its_own_quota(self):
+        self.start(routes={"orders": route(caller="credential-bound", quota={"new_keys": 1, "window_millis": "1h"})})
+        sent = [("ada", 1), ("ada", 2), ("bob", 3), ("bob", 4)]
+        statuses = [self.post(key, headers={"Authorization": f"Bearer {user}"}).status for user, key in sent]
+        self.assertEqual(statuses, [201, 429, 201, 429])
 
 
 class Times(GatewayTest):

@@ -16,17 +16,18 @@ def document(item: bytes) -> bytes:
 
 
 class Memory(GatewayTest):
-    def upload_twelve(self) -> None:
-        body = b"x" * (15 * MIB)
+    def upload_twelve(self, size: int = 15 * MIB) -> list[int]:
+        body = b"x" * size
+        waiting = 'nebis_gateway_waiting_requests{limit="max-buffered-bytes"}'
         gate = self.hold()
         with ThreadPoolExecutor(12) as pool:
             uploads = [pool.submit(self.post, key, body, TEXT) for key in range(12)]
-            eventually(lambda: self.service.runs + sum(upload.done() for upload in uploads) == 12, "all uploads")
+            eventually(lambda: self.service.runs + sum(upload.done() for upload in uploads)
+                       + self.gateway.metric(waiting) == 12, "all uploads")
             gate.set()
         statuses = [upload.result().status for upload in uploads]
-        self.assertEqual(set(statuses) - {201}, {503}, self.gateway.log())
         self.assert_runs(statuses.count(201))
-        self.assert_fresh(self.post(statuses.index(503)))
+        return statuses
 
     def test_json_takes_at_most_four_times_its_size(self) -> None:
         names = b'{"id":7,%s}' % b",".join(b'"%x":0' % number for number in range(MIB))
@@ -46,10 +47,9 @@ class Memory(GatewayTest):
     def test_limit_bounds_the_real_use(self) -> None:
         self.start(max_buffered_bytes="128MiB")
         before = self.gateway.memory_kib("VmRSS")
-        self.upload_twelve()
-        self.assertGreater(self.service.runs, 1)
+        self.assertEqual(set(self.upload_twelve()), {201}, self.gateway.log())
         form = self.post("form", b"a&" * 4 * MIB, {"Content-Type": "application/x-www-form-urlencoded"})
-        self.assert_problem(form, 503, "overloaded")
+        self.assert_problem(form, 413, "body-too-large")
         self.assertLess(self.gateway.memory_kib("VmHWM") - before, 128 * 1024)
 
     def test_failed_allocations_fail_only_their_requests(self) -> None:
@@ -59,7 +59,9 @@ class Memory(GatewayTest):
         self.service.requests.clear()
         limit = self.gateway.memory_kib("VmData") * 1024 + 256 * MIB
         resource.prlimit(self.gateway.process.pid, resource.RLIMIT_DATA, (limit, limit))
-        self.upload_twelve()
+        statuses = self.upload_twelve()
+        self.assertEqual(set(statuses) - {201}, {503}, self.gateway.log())
+        self.assert_fresh(self.post(statuses.index(503)))
 
     def test_data_limit_is_known_at_the_start(self) -> None:
         limit = self.start().memory_kib("VmData") + 256 * 1024
@@ -68,8 +70,8 @@ class Memory(GatewayTest):
         limited.chmod(0o700)
         with mock.patch("support.NEBIS", limited):
             self.start()
-        self.upload_twelve()
-        self.assertGreater(self.service.runs, 1)
+        self.assertEqual(set(self.upload_twelve(8 * MIB)), {201}, self.gateway.log())
+        self.assert_problem(self.post("large", b"x" * 15 * MIB, TEXT), 413, "body-too-large")
         self.assertNotIn("bad_alloc", self.gateway.log())
 
     def test_hashing_delays_no_other_client(self) -> None:

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/duplicates/local_cache.hpp"
 
+#include "base/platform/memory.hpp"
 #include "base/spin_lock.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace nebis::runtime {
@@ -47,7 +49,10 @@ void LocalCache::set_verbatim(const base::HashedKey& key, const Entry& result, c
 
 void LocalCache::put(Entry result, std::size_t hash, Clock::time_point now, Clock::duration ttl) {
     const std::size_t bytes = bytes_of(*result);
-    if (bytes > max_bytes_per_shard_) return;
+    // The default size alone would fill a small container.
+    static const std::size_t affordable = platform::spare_memory() / 8 / shard_count;
+    const std::size_t max_bytes = std::min(max_bytes_per_shard_, affordable);
+    if (bytes > max_bytes) return;
     const base::HashedKey key(result->trace_id, hash);
     Shard& shard = shard_of(key);
     const auto lock = base::lock_with_spin(shard.mutex);
@@ -56,7 +61,7 @@ void LocalCache::put(Entry result, std::size_t hash, Clock::time_point now, Cloc
         shard.erase(at);
     }
     while (!shard.oldest_first.empty() &&
-           (shard.bytes + bytes > max_bytes_per_shard_ || shard.oldest_first.front().expires <= now))
+           (shard.bytes + bytes > max_bytes || shard.oldest_first.front().expires <= now))
         shard.evict_oldest();
     const std::uint64_t number = ++shard.number;
     shard.oldest_first.push_back({result, hash, number, now + ttl, bytes});
