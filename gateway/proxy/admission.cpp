@@ -33,7 +33,7 @@ Task<std::optional<Answer>> EngineCall::run(Request request, const std::function
     std::optional<Fault> refusal;
     if (has_queue && !slot_.instance()) refusal = co_await take_slot(copy, true);
     while (!refusal) {
-        std::optional<Answer> answer = co_await call_once(std::move(request));
+        std::optional<Answer> answer = co_await call_once(std::exchange(request, {}));
         if (answer && relay_ && relay_->lacked_slot()) {
             // It was no repeat after all, or its instance could not be reached. Its key is free again.
             relay_.reset();
