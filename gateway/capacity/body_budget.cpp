@@ -56,8 +56,8 @@ std::string largest_body_text(const Memory& memory) {
 
 void apply_memory_limit(Shared& shared, const Setup& setup) {
     Memory& memory = *shared.memory;
-    // A quarter is left for the engine's cache, the store's batches and the allocator.
-    memory.set_limit(std::min(setup.max_buffered_bytes, shared.spare_memory / 4 * 3));
+    // The rest is left for the engine's cache, the store's batches, the allocator and the kernel's socket queues.
+    memory.set_limit(std::min(setup.max_buffered_bytes, shared.spare_memory / 9 * 5));
     for (const Route& route : setup.routes) {
         if (!route.protects || route.operation.max_request_bytes() <= memory.max_portion() / Memory::copies) continue;
         telemetry::log_of(shared.log_engine)

@@ -47,7 +47,7 @@ std::size_t spare_memory() {
         return limit - std::min(limit, pages * page);
     };
     // Resource limits also count what is only reserved: stacks, and what the allocator keeps for each thread.
-    return std::min({left(resource_limit(RLIMIT_AS), mapped) / 2, left(resource_limit(RLIMIT_DATA), data) / 2,
+    return std::min({left(resource_limit(RLIMIT_AS), mapped) / 3 * 2, left(resource_limit(RLIMIT_DATA), data) / 3 * 2,
                      left(control_group_limit(), resident - from_files)});
 }
 

@@ -30,6 +30,9 @@ constexpr std::size_t worth_sharing = 16;
 /// Callbacks faster than this are not shared: moving their memory to another CPU costs as much as it saves.
 constexpr auto quick_callback = std::chrono::microseconds(10);
 
+/// A driver copies a batch several times, and keeps its largest buffer. On a slow store, sharing a commit matters more.
+constexpr std::size_t batch_bytes = 1 << 20;
+
 /// The pause after a failed allocation.
 constexpr auto memory_retry = std::chrono::milliseconds(1);
 
@@ -131,8 +134,9 @@ struct BatchQueue::State {
     Deadline inline_banned_until{};
     Deadline next_sweep = Deadline::max();
     std::vector<std::vector<JobPtr>*> in_flight;
-    std::shared_ptr<Callbacks> to_share;  ///< a delivery that an idle worker may help with
-    std::atomic<bool> quick{false};       ///< the callbacks of the last large batch were fast
+    std::shared_ptr<Callbacks> to_share;      ///< a delivery that an idle worker may help with
+    std::atomic<bool> quick{false};           ///< the callbacks of the last large batch were fast
+    std::atomic<std::size_t> reply_bytes{0};  ///< expected for each job
     std::vector<std::thread> threads;
 
     Error refusal() const {
@@ -245,14 +249,17 @@ struct BatchQueue::State {
         urgent_went_last = is_urgent(*first);
         auto& group = waiting[options.group[first->kind()]];
         const Deadline now = steady_clock::now();
+        std::size_t bytes = 0;
         for (auto next = group.begin();
              next != group.end() && batch.size() < options.batch_max && expired.size() < options.batch_max;) {
+            if (bytes >= batch_bytes && !(*next)->store_is_slow()) break;
             if (awaits_row(**next)) {
                 ++next;
                 continue;
             }
             JobPtr job = std::move(*next);
             next = group.erase(next);
+            bytes += job->bytes + (locks_row(*job) ? 0 : reply_bytes.load(std::memory_order_relaxed));
             --depth;
             if (job->deadline() <= now)
                 expired.push_back(std::move(job));
@@ -609,6 +616,11 @@ void BatchQueue::work(const std::shared_ptr<State>& shared) {
 bool BatchQueue::allow_extra_slot(bool allowed) noexcept {
     const unsigned slots = state_->options.slots + (allowed ? 1 : 0);
     return state_->slots.load(std::memory_order_relaxed) != slots && state_->slots.exchange(slots) > slots;
+}
+
+void BatchQueue::note_reply_bytes(std::size_t each) noexcept {
+    const std::size_t before = state_->reply_bytes.load(std::memory_order_relaxed);
+    if (each != before) state_->reply_bytes.store(std::max(each, before / 8 * 7), std::memory_order_relaxed);
 }
 
 void BatchQueue::sweep(Deadline now) {

@@ -85,6 +85,9 @@ public:
     /// call has taken that slot away.
     bool allow_extra_slot(bool allowed) noexcept;
 
+    /// Reports the bytes that a batch has read for each job. Later batches are kept small enough for such replies.
+    void note_reply_bytes(std::size_t each) noexcept;
+
     /// Times out the overdue jobs that have a sink. Scheduled through `Options::arm`.
     void sweep(Deadline now);
 

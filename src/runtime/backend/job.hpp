@@ -96,6 +96,7 @@ public:
     std::shared_ptr<JobSink> sink;       ///< null if a thread blocks in `wait` or the result is not needed
     Continuation* relay = nullptr;       ///< only for a caller that blocks
     bool changes = true;                 ///< a write: without a reply it may have been applied
+    std::size_t bytes = 0;               ///< of the response that it writes
     const SignsOfLife* signs = nullptr;  ///< of its store; set before the job is queued
     // Used by the queue.
     bool blocks = false;  ///< the caller is in `wait`

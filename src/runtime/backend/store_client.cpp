@@ -53,6 +53,12 @@ struct Rows {
             if (!one) return &one.error();
         return nullptr;
     }
+    std::size_t bytes_read_for_each() const {
+        std::size_t bytes = 0;
+        for (const auto& one : out)
+            if (one && one->record && one->record->response) bytes += one->record->response->body.size();
+        return bytes / out.size();
+    }
     StoreMillis store_time() const {
         for (const auto& one : out)
             if (one) return one->now;
@@ -500,6 +506,7 @@ void StoreClient::send(std::span<Job* const> batch, bool& sent) {
     if (!begins.in.empty()) {
         answer_by_reading(store, begins.in, begins.out, deadline);
         called(telemetry::StoreOp::begin, begins);
+        if (queue_) queue_->note_reply_bytes(begins.bytes_read_for_each());
         begins.scatter(begin_jobs);
     }
     if (!renew_jobs.empty()) {
@@ -513,6 +520,7 @@ void StoreClient::send(std::span<Job* const> batch, bool& sent) {
     if (!find_jobs.empty()) {
         store.find(finds.in, finds.out, deadline);
         called(telemetry::StoreOp::find, finds);
+        if (queue_) queue_->note_reply_bytes(finds.bytes_read_for_each());
         finds.scatter(find_jobs);
     }
     bool healthy = true;

@@ -26,7 +26,9 @@ public:
     StoreJob(BeginRequest in, const StoreDeadline& deadline, std::shared_ptr<const void> owner)
         : Job(begins, in.trace_id, deadline, std::move(owner)), in(in) {}
     StoreJob(FinishRequest in, const StoreDeadline& deadline, std::shared_ptr<const void> owner)
-        : Job(finishes, in.trace_id, deadline, std::move(owner)), in(in) {}
+        : Job(finishes, in.trace_id, deadline, std::move(owner)), in(in) {
+        if (in.response) bytes = in.response->body.size();
+    }
     StoreJob(RenewRequest in, const StoreDeadline& deadline, std::shared_ptr<const void> owner)
         : Job(renews, in.trace_id, deadline, std::move(owner)), in(in) {}
     StoreJob(FindRequest in, const StoreDeadline& deadline, std::shared_ptr<const void> owner)

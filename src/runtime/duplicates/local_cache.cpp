@@ -50,7 +50,7 @@ void LocalCache::set_verbatim(const base::HashedKey& key, const Entry& result, c
 void LocalCache::put(Entry result, std::size_t hash, Clock::time_point now, Clock::duration ttl) {
     const std::size_t bytes = bytes_of(*result);
     // The default size alone would fill a small container.
-    static const std::size_t affordable = platform::spare_memory() / 8 / shard_count;
+    static const std::size_t affordable = platform::spare_memory() / 16 / shard_count;
     const std::size_t max_bytes = std::min(max_bytes_per_shard_, affordable);
     if (bytes > max_bytes) return;
     const base::HashedKey key(result->trace_id, hash);

@@ -147,6 +147,33 @@ TEST_F(Queue, kinds_share_a_batch_only_within_a_group_and_the_urgent_group_goes_
     EXPECT_EQ(carrier->batches[3], (std::vector<std::string>{"0b", "1a"}));
 }
 
+TEST_F(Queue, large_responses_end_a_batch_early) {
+    BatchQueue queue(carrier, {});
+    carrier->close();
+    submit(queue, job("first"));
+    ASSERT_TRUE(carrier->wait_batches(1));
+    for (const char* key : {"a", "b", "c"}) {
+        const auto large = job(key);
+        large->bytes = 600'000;
+        submit(queue, large);
+    }
+    carrier->open();
+    ASSERT_TRUE(sink->wait(4));
+    EXPECT_EQ(carrier->batches, (std::vector<std::vector<std::string>>{{"0first"}, {"0a", "0b"}, {"0c"}}));
+}
+
+TEST_F(Queue, batches_are_small_after_large_replies) {
+    BatchQueue queue(carrier, {});
+    carrier->close();
+    submit(queue, job("first"));
+    ASSERT_TRUE(carrier->wait_batches(1));
+    for (const char* key : {"a", "b", "c"}) submit(queue, job(key));
+    queue.note_reply_bytes(600'000);
+    carrier->open();
+    ASSERT_TRUE(sink->wait(4));
+    EXPECT_EQ(carrier->batches, (std::vector<std::vector<std::string>>{{"0first"}, {"0a", "0b"}, {"0c"}}));
+}
+
 TEST_F(Queue, the_urgent_group_takes_turns_with_the_others) {
     BatchQueue queue(carrier, {.batch_max = 1, .urgent = 1});
     carrier->close();
