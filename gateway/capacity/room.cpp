@@ -10,7 +10,7 @@
 namespace nebis::gateway {
 namespace {
 
-constexpr std::chrono::milliseconds sweep_interval(20);
+constexpr std::chrono::milliseconds room_sweep_interval(20);
 /// A result of this size is part of `Room::request_bytes`.
 constexpr std::size_t included_result_bytes = 2 * 1024;
 /// A result of this size may use the share of small requests.
@@ -126,7 +126,7 @@ void RoomQueue::add_lagging() noexcept {
 }
 
 void RoomQueue::schedule() noexcept {
-    if (!std::exchange(is_scheduled_, true)) timer_.enable_after(sweep_interval);
+    if (!std::exchange(is_scheduled_, true)) timer_.enable_after(room_sweep_interval);
 }
 
 /// Memory is freed on every thread and by every request, so looking from time to time costs less than being told.
