@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sql/server_session.hpp"
 
+#include "sql/skipped_finishes.hpp"
 #include "toolkit/batch_fallback.hpp"
 
 namespace nebis::driver {
@@ -20,6 +21,11 @@ void add_to_page(RowPage& page, Result<Record> record) {
 }
 
 void ServerSession::finish(std::span<const FinishRequest> in, Finished out, Deadline deadline) {
+    finish_unlocked(in, out, deadline);
+    finish_skipped(in, out, deadline);
+}
+
+void ServerSession::finish_unlocked(std::span<const FinishRequest> in, Finished out, Deadline deadline) {
     in_one_or_each(
         in, out, [&](auto some, auto outcomes) { return finish_batch(some, outcomes, deadline); }, perhaps_one_row_,
         [](const FinishRequest&, Result<FinishOutcome>&) {});
@@ -37,7 +43,7 @@ void ServerSession::write(std::span<const FinishRequest> finishes, Finished fini
                           std::span<const BeginRequest> begins, Begun begun, Deadline deadline) {
     if (!finishes.empty() && !begins.empty()) {
         const auto written = write_batch(finishes, finished, begins, begun, deadline);
-        if (written) return;
+        if (written) return finish_skipped(finishes, finished, deadline);
         if (!perhaps_one_row_(written.error())) {
             fill(finished, written.error());
             return fill(begun, written.error());
@@ -58,7 +64,13 @@ void ServerSession::take_over_each(std::span<const BeginRequest> in, Indexes whi
         if (auto one = take_over(in, std::span(&i, 1), out, deadline); !one) out[i] = std::move(one).error();
 }
 
-Result<FinishOutcome> ServerSession::finish_skipped(const FinishRequest& request, Deadline deadline) {
+void ServerSession::finish_skipped(std::span<const FinishRequest> in, Finished out, Deadline deadline) {
+    settle_skipped(
+        in, out, [&](auto some, auto outcomes) { finish_unlocked(some, outcomes, deadline); },
+        [&](const FinishRequest& one) { return finish_alone(one, deadline); });
+}
+
+Result<FinishOutcome> ServerSession::finish_alone(const FinishRequest& request, Deadline deadline) {
     const FindRequest key{request.trace_id};
     Result<FindOutcome> found = FindOutcome{};
     find(std::span(&key, 1), std::span(&found, 1), deadline);

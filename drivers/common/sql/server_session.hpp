@@ -39,7 +39,8 @@ protected:
     ServerSession(ErrorTest perhaps_one_row, ErrorTest is_lock_fault)
         : perhaps_one_row_(perhaps_one_row), is_lock_fault_(is_lock_fault) {}
 
-    // Each of these sets all its outcomes, or returns the error of the whole batch.
+    // Each of these sets all its outcomes, or returns the error of the whole batch. A finish may be left skipped; see
+    // `is_skipped`.
     virtual Result<void> finish_batch(std::span<const FinishRequest> in, Finished out, Deadline deadline) = 0;
     virtual Result<void> renew_batch(std::span<const RenewRequest> in, Renewed out, Deadline deadline) = 0;
     virtual Result<void> write_batch(std::span<const FinishRequest> finishes, Finished finished,
@@ -50,12 +51,14 @@ protected:
     virtual Result<std::optional<StoreMillis>> finish_waiting(const FinishRequest& request, Deadline deadline) = 0;
 
     void take_over_each(std::span<const BeginRequest> in, Indexes which, Begun out, Deadline deadline);
-    /// The outcome of a finish whose row the batch did not write.
-    Result<FinishOutcome> finish_skipped(const FinishRequest& request, Deadline deadline);
     /// Wraps a session of the archive table, so that `page` walks that table.
     static std::unique_ptr<RowRewriter> archive_rewriter(std::unique_ptr<ServerSession> session);
 
 private:
+    void finish_unlocked(std::span<const FinishRequest> in, Finished out, Deadline deadline);
+    void finish_skipped(std::span<const FinishRequest> in, Finished out, Deadline deadline);
+    Result<FinishOutcome> finish_alone(const FinishRequest& request, Deadline deadline);
+
     ErrorTest perhaps_one_row_, is_lock_fault_;
 };
 

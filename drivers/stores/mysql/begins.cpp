@@ -381,7 +381,7 @@ Result<void> Session::finish_and_insert_all(std::span<const FinishRequest> finis
     auto answers = run(script, deadline);
     if (!answers) return std::move(answers).error();
     settle_new(begins, (*answers)[clock], begun);
-    settle_finishes(finishes, (*answers)[held], finished, deadline);
+    settle_finishes((*answers)[held], finished);
     return {};
 }
 

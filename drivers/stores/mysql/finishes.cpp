@@ -35,7 +35,7 @@ Result<void> Session::finish_batch(std::span<const FinishRequest> in, Finished o
             return finish_with_tombstone(in.front(), out, deadline);
         return std::move(answers).error();
     }
-    settle_finishes(in, (*answers)[held], out, deadline);
+    settle_finishes((*answers)[held], out);
     return {};
 }
 
@@ -44,13 +44,14 @@ Result<void> Session::finish_with_tombstone(FinishRequest request, Finished out,
     const int status = request.response->status;
     const Response tombstone{status == payload::sealed_status ? 0 : status, {}, {}, true};
     request.response = &tombstone;
-    return finish_batch(std::span(&request, 1), out, deadline);
+    finish(std::span(&request, 1), out, deadline);
+    return {};
 }
 
-void Session::settle_finishes(std::span<const FinishRequest> in, const Answer& told, Finished out, Deadline deadline) {
-    const Held held(told, in.size());
-    for (std::size_t i = 0; i < in.size(); ++i)
-        out[i] = held.written[i] ? driver::applied_at(held.now) : finish_skipped(in[i], deadline);
+void Session::settle_finishes(const Answer& told, Finished out) {
+    const Held held(told, out.size());
+    for (std::size_t i = 0; i < out.size(); ++i)
+        out[i] = held.written[i] ? driver::applied_at(held.now) : FinishOutcome{};
 }
 
 Result<std::optional<StoreMillis>> Session::finish_waiting(const FinishRequest& request, Deadline deadline) {

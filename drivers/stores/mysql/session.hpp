@@ -87,7 +87,7 @@ private:
     // finishes.cpp
     /// Returns the index of the answer that `settle_finishes` needs.
     std::size_t write_finishes(Script& script, std::span<const FinishRequest> in) const;
-    void settle_finishes(std::span<const FinishRequest> in, const Answer& told, Finished out, Deadline deadline);
+    static void settle_finishes(const Answer& told, Finished out);
     Result<void> finish_batch(std::span<const FinishRequest> in, Finished out, Deadline deadline) override;
     Result<std::optional<StoreMillis>> finish_waiting(const FinishRequest& request, Deadline deadline) override;
     Result<void> finish_with_tombstone(FinishRequest request, Finished out, Deadline deadline);

@@ -4,6 +4,7 @@
 #include "claims/mysql_claim.hpp"
 #include "claims/quick_claim.hpp"
 #include "payload/record_details.hpp"
+#include "sql/skipped_finishes.hpp"
 #include "table.hpp"
 #include "toolkit/batch_fallback.hpp"
 #include "toolkit/begin_outcomes.hpp"
@@ -71,8 +72,9 @@ void Session::write(std::span<const FinishRequest> finishes, std::span<Result<Fi
     // The rest of the batch must get its outcomes well before the deadline.
     const Deadline now = std::chrono::steady_clock::now();
     const Deadline patience = now + std::min<Deadline::duration>(locked_finish_patience, (deadline - now) / 4);
-    for (std::size_t i = 0; i < finishes.size(); ++i)
-        if (finished[i] && !finished[i]->applied) finished[i] = settle(finishes[i], patience, deadline);
+    driver::settle_skipped(
+        finishes, finished, [&](auto some, auto outcomes) { write_or_split({some, outcomes}, deadline); },
+        [&](const FinishRequest& one) { return settle(one, patience, deadline); });
 }
 
 void Session::write_or_split(const Batch& batch, Deadline deadline, bool quickly) {

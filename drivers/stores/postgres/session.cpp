@@ -200,20 +200,14 @@ Result<void> Session::finish_batch(std::span<const FinishRequest> in, Finished o
     const Params params = finished_rows(in);
     auto rows = run({{Sql::finish, &params}}, deadline);
     if (!rows) return std::move(rows).error();
-    settle_finished(in, rows->at(0), out, deadline);
+    settle_finished(rows->at(0), out);
     return {};
 }
 
-void Session::settle_finished(std::span<const FinishRequest> in, const Rows& finished, Finished out,
-                              Deadline deadline) {
-    std::vector<bool> applied(in.size(), false);
-    for (int row = 0; row < finished.size(); ++row) {
-        const auto i = place(finished, row);
-        out[i] = driver::applied_at(finished.number(row, now_column));
-        applied[i] = true;
-    }
-    for (std::size_t i = 0; i < in.size(); ++i)
-        if (!applied[i]) out[i] = finish_skipped(in[i], deadline);
+void Session::settle_finished(const Rows& finished, Finished out) {
+    std::ranges::fill(out, FinishOutcome{});
+    for (int row = 0; row < finished.size(); ++row)
+        out[place(finished, row)] = driver::applied_at(finished.number(row, now_column));
 }
 
 Result<std::optional<StoreMillis>> Session::finish_waiting(const FinishRequest& request, Deadline deadline) {
@@ -228,7 +222,7 @@ Result<void> Session::write_batch(std::span<const FinishRequest> finishes, Finis
     const Params done = finished_rows(finishes), fresh = new_rows(begins), claimed = claimed_rows(begins);
     auto rows = run({{Sql::finish, &done}, {Sql::insert_new, &fresh}, {Sql::look_at_others, &claimed}}, deadline);
     if (!rows) return std::move(rows).error();
-    settle_finished(finishes, rows->at(0), finished, deadline);
+    settle_finished(rows->at(0), finished);
     settle_begun(begins, rows->at(1), rows->at(2), begun, deadline);
     return {};
 }

@@ -59,7 +59,7 @@ private:
                              std::span<const BeginRequest> begins, Begun begun, Deadline deadline) override;
     Result<void> finish_batch(std::span<const FinishRequest> in, Finished out, Deadline deadline) override;
     Result<std::optional<StoreMillis>> finish_waiting(const FinishRequest& request, Deadline deadline) override;
-    void settle_finished(std::span<const FinishRequest> in, const Rows& finished, Finished out, Deadline deadline);
+    static void settle_finished(const Rows& finished, Finished out);
     Result<void> renew_batch(std::span<const RenewRequest> in, Renewed out, Deadline deadline) override;
 
     /// Runs one clean-up statement and returns the number of rows. **Errors**: "upkeep-elsewhere".
