@@ -16,14 +16,16 @@ def document(item: bytes) -> bytes:
 
 
 class Memory(GatewayTest):
-    def upload_twelve(self, size: int = 15 * MIB) -> list[int]:
+    def waiting(self) -> float:
+        return self.gateway.metric('nebis_gateway_waiting_requests{limit="max-buffered-bytes"}')
+
+    def upload_twelve(self, size: int = 15 * MIB, may_wait: bool = True) -> list[int]:
         body = b"x" * size
-        waiting = 'nebis_gateway_waiting_requests{limit="max-buffered-bytes"}'
         gate = self.hold()
         with ThreadPoolExecutor(12) as pool:
             uploads = [pool.submit(self.post, key, body, TEXT) for key in range(12)]
             eventually(lambda: self.service.runs + sum(upload.done() for upload in uploads)
-                       + self.gateway.metric(waiting) == 12, "all uploads")
+                       + (self.waiting() if may_wait else 0) == 12, "all uploads")
             gate.set()
         statuses = [upload.result().status for upload in uploads]
         self.assert_runs(statuses.count(201))
@@ -59,9 +61,16 @@ class Memory(GatewayTest):
         self.service.requests.clear()
         limit = self.gateway.memory_kib("VmData") * 1024 + 256 * MIB
         resource.prlimit(self.gateway.process.pid, resource.RLIMIT_DATA, (limit, limit))
-        statuses = self.upload_twelve()
+        statuses = self.upload_twelve(may_wait=False)
         self.assertEqual(set(statuses) - {201}, {503}, self.gateway.log())
         self.assert_fresh(self.post(statuses.index(503)))
+
+    def test_first_probe_needs_no_new_thread(self) -> None:
+        pid = self.start().process.pid
+        limit = self.gateway.memory_kib("VmData") * 1024 + MIB
+        before = resource.prlimit(pid, resource.RLIMIT_DATA, (limit, resource.RLIM_INFINITY))
+        self.addCleanup(resource.prlimit, pid, resource.RLIMIT_DATA, before)
+        self.assertEqual(self.gateway.admin("/healthz").status, 200)
 
     def test_data_limit_is_known_at_the_start(self) -> None:
         limit = self.start().memory_kib("VmData") + 256 * 1024
