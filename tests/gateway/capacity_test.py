@@ -8,6 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 from unittest import mock
 
+from pki import Certificate
 from support import NEBIS, GatewayTest, eventually, main, order, route
 from wire import PATIENCE, Closed, Connection, Message, Service, chunk, head, request
 
@@ -115,13 +116,23 @@ class Queue(CapacityTest):
 class Memory(CapacityTest):
     """With 16 MiB, large bodies and responses have 10 MiB, and a body of 2 MiB takes 8."""
 
+    has_tls = False
+
     def start_small(self, **settings: Any) -> None:
-        self.start(max_buffered_bytes="16MiB", **settings)
+        if not self.has_tls:
+            self.start(max_buffered_bytes="16MiB", **settings)
+            return
+        authority = Certificate(self.folder, "authority")
+        local = Certificate(self.folder, "local", authority)
+        self.start(max_buffered_bytes="16MiB", tls={"cert_file": local.file, "key_file": local.key}, **settings)
+        self.gateway.tls = authority.client_context()
 
     def slow_client(self, data: bytes) -> Connection:
         sock = self.enterContext(socket.socket())
         sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 16 << 10)
         sock.connect(("127.0.0.1", self.gateway.port))
+        if self.gateway.tls:
+            sock = self.gateway.tls.wrap_socket(sock, server_hostname="localhost")
         return self.enterContext(Connection(sock)).send(data)
 
     def dropped(self) -> float:
@@ -220,6 +231,23 @@ class Memory(CapacityTest):
             self.assertTrue(self.replay_of(key).body == REPORT)
         self.assertGreater(self.dropped(), 0)
         self.assert_runs(20)
+
+    def test_results_of_slow_readers_are_recorded_with_tls(self) -> None:
+        self.has_tls = True
+        self.test_results_of_slow_readers_are_recorded()
+
+    def test_stalled_upload_gives_way_with_tls(self) -> None:
+        self.has_tls = True
+        self.test_stalled_upload_gives_way()
+
+    def test_stalled_handshakes_give_way(self) -> None:
+        self.has_tls = True
+        self.start_small(header_timeout_millis="10m")
+        for _ in range(750):
+            sock = self.enterContext(socket.create_connection(("127.0.0.1", self.gateway.port), PATIENCE))
+            sock.sendall(b"\x16\x03\x01\x02\x00\x01")
+        eventually(lambda: self.dropped() > 0, "a client to be dropped")
+        self.assert_fresh(self.post())
 
     def test_result_is_recorded_while_requests_fill_the_memory(self) -> None:
         self.start_small()
