@@ -35,7 +35,6 @@ class Plan:
     keys_per_second: int = 3
     pool_size: int = 10  # of a Spring instance with Nebis
     pooler_size: int = 20  # PgBouncer's connections for each database
-    connections: tuple[str, str] = ("native", "application")  # of the Spring instances
 
     @property
     def name(self) -> str:
@@ -48,9 +47,8 @@ PLANS = (
       for store in (Postgres, Mysql, PgBouncer)),
     Plan(Postgres, Trouble.STALL),
     Plan(Mysql, Trouble.STALL),
-    # JDBC does not show a pooler's reply to a login, so with it requests do not wait for a pooler.
-    Plan(PgBouncer, Trouble.STALL, pooler_size=4, connections=("native", "native")),
-    Plan(PgBouncer, Trouble.PAUSE, connections=("native", "native")),
+    Plan(PgBouncer, Trouble.STALL, pooler_size=4),
+    Plan(PgBouncer, Trouble.PAUSE),
 )
 
 
@@ -118,7 +116,7 @@ class Scene:
         plain.await_ready()
         url = create_ledger(self.store, "spring")
         springs = [launch_ledger(stack, options, f"{plan.name}-spring-{number}-{kind}", url, kind, plan.pool_size)
-                   for number, kind in enumerate(plan.connections, 1)]
+                   for number, kind in enumerate(("native", "application"), 1)]
         url = self.store.create_database("records")
         gateways = [launch_gateway(stack, options, f"{plan.name}-gateway-{number}", url, plain) for number in (1, 2)]
         self.fleets = [Fleet("plain", [plain], "plain", None), Fleet("spring", springs, "spring", "spring"),

@@ -114,6 +114,9 @@ public:
         nebis_sql_reply reply;
         void* const handle = host_->sql()->borrow(host_->context(), static_cast<nebis_sql_purpose>(purpose),
                                                   sql_timeout_millis(deadline), &reply);
+        if (handle == nullptr && reply.result.running)
+            return Error(ErrorKind::unavailable, "the application's database has not given a connection in time")
+                .with_code(std::string(plain_sql::still_connecting));
         if (handle == nullptr) return borrowing_error(reply.result.failure);
         return std::unique_ptr<plain_sql::Connection>(std::make_unique<HostSqlConnection>(host_, handle));
     }

@@ -93,12 +93,16 @@ struct SessionWatch::State {
         bool has_heard_ = false;
     };
 
-    State(OpenSpare open, bool extends) : open_spare(std::move(open)), extends_waits(extends) {}
+    State(OpenSpare open, bool extends, Logins its_logins)
+        : open_spare(std::move(open)), extends_waits(extends), logins(its_logins) {}
 
     const OpenSpare open_spare;
     const bool extends_waits;
+    const Logins logins;
     const unsigned generation = base::process_generation();
     std::atomic<bool> has_kept{false}, has_recovered{false};
+    /// With `Logins::unseen`: when the first question since the server's last reply was asked, or the epoch.
+    std::atomic<Deadline> silent_since{};
 
     std::mutex mutex;
     std::condition_variable changed;
@@ -175,12 +179,25 @@ struct SessionWatch::State {
         return logs_in ? Result<Report>(std::move(sessions).error()) : ask(oldest);
     }
 
+    /// Returns true if the question that starts now counts as a sign of life for as long as it has no answer.
+    bool trusts_silence(Deadline now) {
+        if (logins == Logins::seen) return false;
+        if (silent_since.load() == Deadline{}) silent_since = now;
+        if (now - silent_since.load() >= base::max_wait_for_slow_store) return false;
+        const std::lock_guard lock(mutex);
+        only_logins_since = only_logins_since.value_or(now);
+        return true;
+    }
+
     /// Asks the server, and ends the wait of the kept connections whose statements have ended.
     void check(Deadline oldest) {
         const Deadline started = Clock::now();
         LoginListener listener(*this, started);
+        const bool may_be_silent = trusts_silence(started);
         auto answer = ask(oldest);
         const Deadline now = Clock::now();
+        if (answer) silent_since = Deadline{};
+        const bool is_silent = may_be_silent && now - started >= max_ask_time;
         recover_kept();
         const bool is_full = !answer && answer.error().code().ends_with("-connections");
         std::list<Kept> ended;  // closed after the unlock
@@ -188,7 +205,7 @@ struct SessionWatch::State {
         if (answer && only_logins_since && now - *only_logins_since >= ask_interval && !report) reachable_since = now;
         if (answer) answer->reachable_since = reachable_since;
         report = answer ? std::optional(*std::move(answer)) : std::nullopt;
-        const bool only_logins = !report && (is_full || listener.has_heard());
+        const bool only_logins = !report && (is_full || is_silent || listener.has_heard());
         only_logins_since = only_logins ? std::optional(only_logins_since.value_or(started)) : std::nullopt;
         for (auto next = kept.begin(); next != kept.end();) {
             const auto one = next++;
@@ -238,7 +255,8 @@ struct SessionWatch::State {
             now - sent >= base::max_wait_for_slow_store)
             return std::nullopt;
         return base::SlowCause{
-            "the server replies to logins, but does not say what it is running",
+            logins == Logins::seen ? "the server replies to logins, but does not say what it is running"
+                                   : "the server does not answer on a spare connection either",
             "check whether a pooler is paused or full, and whether the server has a free connection"};
     }
 
@@ -263,8 +281,8 @@ struct SessionWatch::State {
     }
 };
 
-SessionWatch::SessionWatch(OpenSpare open_spare, bool extends_waits)
-    : state_(std::make_shared<State>(std::move(open_spare), extends_waits)) {}
+SessionWatch::SessionWatch(OpenSpare open_spare, bool extends_waits, Logins logins)
+    : state_(std::make_shared<State>(std::move(open_spare), extends_waits, logins)) {}
 
 SessionWatch::~SessionWatch() {
     if (state_->generation != base::process_generation())
@@ -286,6 +304,10 @@ SessionWatch::End SessionWatch::await_slow(Deadline sent, Deadline deadline,
             wait->trust_server(Clock::now());
         return End::answered;
     }
+}
+
+void SessionWatch::server_has_replied() noexcept {
+    if (state_->silent_since.load(std::memory_order_relaxed) != Deadline{}) state_->silent_since = Deadline{};
 }
 
 void SessionWatch::keep(Use use, Deadline sent, std::unique_ptr<Unanswered> connection) {

@@ -28,6 +28,7 @@ struct BusySession {
 ///
 /// A server may reply to the spare's login and still not answer the question: the login is slow, the server is full, or
 /// a pooler is paused or full. It then counts as slow too, until the statement is `base::max_wait_for_slow_store` old.
+/// A host's connections do not show those replies, so for them any silence counts as slow for that long.
 ///
 /// Closing a connection does not end a commit that waits for a standby. So a connection whose caller stops waiting is
 /// kept until its statement has ended, and while two are kept, no other is opened. If its reply arrives, it is used
@@ -59,8 +60,11 @@ public:
         virtual bool recover(Deadline) { return false; }
     };
 
+    /// Whether the driver calls `base::ServerWait::login_was_answered`.
+    enum class Logins : std::uint8_t { seen, unseen };
+
     /// Without `extends_waits`, every wait ends at its deadline.
-    explicit SessionWatch(OpenSpare open_spare, bool extends_waits = true);
+    explicit SessionWatch(OpenSpare open_spare, bool extends_waits = true, Logins logins = Logins::seen);
     ~SessionWatch();
     SessionWatch(const SessionWatch&) = delete;
     SessionWatch& operator=(const SessionWatch&) = delete;
@@ -72,6 +76,8 @@ public:
             return End::answered;
         return await_slow(sent, deadline, std::ref(is_ready));
     }
+    /// With `Logins::unseen`, call this after each reply, so that the next silence is waited for again.
+    void server_has_replied() noexcept;
     void keep(Use use, Deadline sent, std::unique_ptr<Unanswered> connection);
     /// Returns a kept connection that has recovered, or null.
     std::unique_ptr<Unanswered> take_recovered();

@@ -26,6 +26,8 @@ public:
         dialect_ = dialect;
     }
 
+    /// A host's login may wait for a slow server beyond the deadline, as a statement does.
+    Result<std::unique_ptr<Connection>> borrow(Purpose purpose, Deadline deadline);
     /// Borrows a connection for a query about the server's sessions.
     Result<driver::ActivityRows> query_activity(const std::string& sql, Deadline deadline) const;
     driver::SessionWatch& watch() noexcept { return watch_; }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "transaction.hpp"
 
+#include "late_connection.hpp"
 #include "sql/key_index.hpp"
 #include "sql/store_errors.hpp"
 
@@ -25,22 +26,11 @@ driver::SessionWatch::Use use_of(Purpose purpose) {
     return purpose == Purpose::maintenance ? driver::SessionWatch::Use::other : driver::SessionWatch::Use::requests;
 }
 
-class StoppedConnection final : public driver::SessionWatch::Unanswered {
-public:
-    explicit StoppedConnection(std::unique_ptr<Connection>&& connection) : connection_(std::move(connection)) {}
-
-    bool has_reply() noexcept override { return !connection_->resume(std::nullopt).running; }
-    void has_ended() noexcept override { connection_->discard(); }
-
-private:
-    std::unique_ptr<Connection> connection_;
-};
-
 std::unique_ptr<Connection> borrow_from(Database& database, Purpose purpose, Deadline deadline) {
     if (!table_names.allows(database.table)) fail(table_names.error());
     check_deadline(deadline);
     if (auto admitted = database.watch().admit(use_of(purpose), deadline); !admitted) fail(std::move(admitted).error());
-    return database.source->borrow(purpose, base::ServerWait::extended(deadline)).value();
+    return database.borrow(purpose, deadline).value();
 }
 
 void find_key_index(Dialect& dialect, const std::string& table, Connection& connection, Deadline deadline) {
@@ -159,7 +149,7 @@ std::size_t Transaction::write_alone(std::string sql) {
         if (!tidy({statements.back()})) fail(unproven_commit(dialect_));
         state_ = State::closed;
     }
-    fail_with(*result.failure, write_failed && result.failure->sent);
+    fail_with(*result.failure, result.running || (write_failed && result.failure->sent));
 }
 
 std::string Transaction::named_lock(const std::string& name, int wait_seconds) {
@@ -228,10 +218,13 @@ Replies Transaction::run(std::span<const SqlStatement> statements, bool ends, De
         result = result.running ? connection_->resume(until) : start(until);
         return !result.running;
     });
+    if (!result.failure) database_.watch().server_has_replied();
     if (end == End::answered) return result;
-    result = connection_->resume(std::nullopt);
-    if (result.running && end == End::unanswered)
-        database_.watch().keep(use_of(purpose_), sent, std::make_unique<StoppedConnection>(std::move(connection_)));
+    if (end == End::dead) return connection_->resume(std::nullopt);
+    auto rollback = ends ? std::vector<SqlStatement>() : encode(closing_statements(dialect_, "ROLLBACK", lock_names_));
+    database_.watch().keep(
+        use_of(purpose_), sent,
+        std::make_unique<LateConnection>(std::move(connection_), std::move(rollback), dialect_.mysql_family()));
     return result;
 }
 

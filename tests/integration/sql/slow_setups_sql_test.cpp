@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Requests wait for a living server with TLS, and behind a pooler.
+// Requests wait for a living server with TLS, behind a pooler, and among several addresses.
 #include "../../unit/runtime/log_lines.hpp"
 #include "faultproxy/fault_proxy.hpp"
 #include "nebis/nebis.hpp"
@@ -97,6 +97,45 @@ TEST(SlowPooler, requests_wait_while_it_is_paused) {
     };
     EXPECT_THAT(expect_requests_to_wait(postgres::store(servers.options()), pause, signal(SIGUSR2)),
                 testing::HasSubstr("a pooler is paused or full"));
+}
+
+TEST(SlowPooler, requests_wait_while_it_is_one_of_several_addresses) {
+    const PostgresServer servers("postgres-pgbouncer");
+    faultproxy::FaultProxy silent(servers.port());
+    silent.black_hole(true);
+    auto options = servers.options();
+    options.addresses.push_back(silent.address());
+    options.database = "single";
+    ForeignSession other(servers.address(), "app", "single");
+    expect_requests_to_wait(
+        postgres::store(options), [&] { other.run("BEGIN"); }, [&] { other.run("COMMIT"); });
+}
+
+/// The first address is silent, and a login at the second takes longer than an address's share of the time.
+template <class Servers, class MakeStore>
+void expect_requests_to_wait_for_a_slow_login(const std::string& group, MakeStore make_store) {
+    Servers servers(group);
+    faultproxy::FaultProxy slow(servers.port()), silent(servers.port());
+    auto options = servers.options();
+    options.addresses = {silent.address(), slow.address()};
+    const auto hold = [&] {
+        servers.pause(group + "-replica");
+        slow.set(faultproxy::Way::to_client, {.delay = std::chrono::milliseconds(400)});
+        slow.cut();
+        silent.cut();
+        silent.black_hole(true);
+    };
+    expect_requests_to_wait(make_store(options), hold, [&] { servers.resume(group + "-replica"); });
+}
+
+TEST(SlowLoginAmongAddresses, requests_wait_for_postgres) {
+    expect_requests_to_wait_for_a_slow_login<PostgresServer>(
+        "postgres-replicated", [](const auto& options) { return postgres::store(options); });
+}
+
+TEST(SlowLoginAmongAddresses, requests_wait_for_mariadb) {
+    expect_requests_to_wait_for_a_slow_login<MariadbServer>(
+        "mariadb-replicated", [](const auto& options) { return mysql::store(options); });
 }
 
 TEST(SlowPooler, requests_wait_while_it_is_full) {

@@ -275,6 +275,43 @@ TEST_P(SlowSqlStore, a_login_may_take_longer_than_the_wait_for_a_connection_if_t
     EXPECT_EQ(answer.get().outcome, Outcome::fresh) << log_.text();
 }
 
+// With a commit for each, such a batch would outlast its requests whenever commits take seconds.
+TEST_P(SlowSqlStore, results_that_a_renewal_has_locked_out_share_a_commit) {
+    const auto deadline = std::chrono::steady_clock::now() + seconds(120);
+    const auto session = database().store_with({}, table_)->open(deadline).value();
+    std::vector<std::string> keys(64);
+    std::vector<BeginRequest> begins(keys.size());
+    for (std::size_t i = 0; i < keys.size(); ++i) {
+        keys[i] = "key-" + std::to_string(100 + i);
+        begins[i].trace_id = keys[i];
+        begins[i].operation = "order";
+        begins[i].lease_millis = begins[i].retention_millis = 600'000;
+    }
+    std::vector<Result<BeginOutcome>> begun(keys.size(), BeginOutcome{});
+    session->begin(begins, begun, deadline);
+    std::vector<FinishRequest> finishes(keys.size());
+    const auto renewal = database().session();
+    renewal->run("BEGIN");
+    for (std::size_t i = 0; i < keys.size(); ++i) {
+        finishes[i].trace_id = keys[i];
+        finishes[i].version = begun[i].value().version;
+        finishes[i].status = RecordStatus::success;
+        finishes[i].retention_millis = 600'000;
+        if (i > 0) renewal->run("SELECT 1 FROM " + table_ + " WHERE trace_id = '" + keys[i] + "' FOR UPDATE");
+    }
+
+    std::vector<Result<FinishOutcome>> finished(keys.size(), FinishOutcome{});
+    auto finishing = std::async(std::launch::async, [&] { session->finish(finishes, finished, deadline); });
+    const std::string stored = " FROM " + table_ + " WHERE status = 1";
+    EXPECT_TRUE(eventually([&] { return number("SELECT count(*)" + stored) == 1; }));
+    renewal->run("COMMIT");
+    finishing.get();
+
+    EXPECT_TRUE(finished.back().value().applied);
+    // The first batch, the result that waited for the lock, and the rest.
+    EXPECT_LE(number("SELECT count(DISTINCT " + database().either("xmin::text", "update_time") + ")" + stored), 3);
+}
+
 TEST_P(SlowSqlStore, the_log_names_the_transaction_of_a_lost_client_that_locks_a_record) {
     open("on-unknown: retry, lock-expire-millis: 2000, scheduler-enabled: false");
     ASSERT_EQ(send("key").get().outcome, Outcome::fresh);

@@ -29,7 +29,9 @@ typedef enum nebis_sql_purpose {
 typedef struct nebis_host_sql {
     size_t size;
     /// Returns a connection to the primary server, in auto-commit mode and outside your transactions. Returns null
-    /// after `nebis_sql_fail` if connecting failed, and without it if all connections are in use.
+    /// after `nebis_sql_fail` if connecting failed, and without it if all connections are in use. If your login goes on
+    /// in the background, you may return null after `nebis_sql_running` once it has taken about 200 ms. You are then
+    /// asked again, with short timeouts, for as long as the request waits for a slow server.
     void* (*borrow)(void* context, nebis_sql_purpose purpose, int64_t timeout_millis, nebis_sql_reply* reply);
     /// Runs the statements in order, and never one of them twice. For each, report the rows of its last result set and
     /// then `nebis_sql_done`. At the first failure, call `nebis_sql_fail` and return.
@@ -59,7 +61,7 @@ void nebis_sql_add_row(nebis_sql_reply* reply, const nebis_parameter* values, si
 void nebis_sql_done(nebis_sql_reply* reply, int64_t changed);
 /// Reports a failure. `sqlstate` may be null. `sent` is zero only if the statement certainly did not reach the server.
 void nebis_sql_fail(nebis_sql_reply* reply, const char* sqlstate, int vendor_code, const char* message, int sent);
-/// For a host that has `resume`: reports that the next statement has not been answered yet.
+/// For a host that has `resume`: reports that the next statement, or the login, has not been answered yet.
 void nebis_sql_running(nebis_sql_reply* reply);
 
 /// Your connections for one section of the configuration. Set `sql` or `redis`, and keep it valid until `release`.

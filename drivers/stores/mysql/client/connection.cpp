@@ -188,24 +188,39 @@ Result<std::unique_ptr<Connection>> Connection::open(const Options& options, Dea
         return Error(ErrorKind::misconfigured, "`database` must be set for MySQL").with_code("mysql-database");
     const auto until = std::min(deadline, steady_clock::now() + options.connect_timeout);
     Error last = too_late();
+    const auto try_place = [&](const Place& place, const OnReply& on_reply, Deadline end) {
+        auto made = open_one(options, place, *login, on_reply, end);
+        if (!made) {
+            last = std::move(made).error();
+            return std::unique_ptr<Connection>();
+        }
+        (*made)->user_ = user;
+        if (!(*made)->is_tidb()) (*made)->watched_ = watched;
+        return *std::move(made);
+    };
+    // One of several addresses may be a replica, so its replies are a sign of life only after all have failed.
+    std::vector<const Place*> slow;
     for (std::size_t i = 0; i < places->size(); ++i) {
         // An address that never replies must leave time for the others.
         const auto now = steady_clock::now();
         const auto share = (until - now) / static_cast<std::int64_t>(places->size() - i);
         if (share <= share.zero()) break;
-        auto made = open_one(options, (*places)[i], *login, places->size() > 1, now + share);
-        if (made) {
-            (*made)->user_ = user;
-            if (!(*made)->is_tidb()) (*made)->watched_ = watched;
-            return made;
-        }
-        last = std::move(made).error();
+        bool has_replied = false;
+        const OnReply on_reply =
+            places->size() == 1 ? OnReply(base::ServerWait::login_was_answered) : [&] { has_replied = true; };
+        if (auto made = try_place((*places)[i], on_reply, now + share)) return made;
+        if (has_replied && steady_clock::now() >= now + share) slow.push_back(&(*places)[i]);
+    }
+    for (const Place* place : slow) {
+        base::ServerWait::login_was_answered();
+        if (has_passed(until)) break;
+        if (auto made = try_place(*place, base::ServerWait::login_was_answered, until)) return made;
     }
     return surely_not_applied(std::move(last));
 }
 
 Result<std::unique_ptr<Connection>> Connection::open_one(const Options& options, const Place& place, const Login& login,
-                                                         bool is_one_of_several, Deadline deadline) {
+                                                         const OnReply& note_reply, Deadline deadline) {
     static std::once_flag once;
     std::call_once(once, [] { mysql_library_init(0, nullptr, nullptr); });
     MYSQL* const raw = mysql_init(nullptr);
@@ -221,9 +236,6 @@ Result<std::unique_ptr<Connection>> Connection::open_one(const Options& options,
     const auto text_or_null = [](const std::string& text) { return text.empty() ? nullptr : text.c_str(); };
     constexpr unsigned long flags = CLIENT_MULTI_STATEMENTS | CLIENT_FOUND_ROWS | CLIENT_REMEMBER_OPTIONS;
     MYSQL* opened = nullptr;
-    const auto note_reply = [&] {
-        if (!is_one_of_several) base::ServerWait::login_was_answered();
-    };
     bool handshake_timed_out = false;
     TlsHandshake handshake(raw, options.tls, [&] {
         int events = MYSQL_WAIT_READ;

@@ -90,9 +90,10 @@ private:
     bool has_reply() noexcept override;
     bool recover(Deadline deadline) override;
 
-    /// The replies of one of several addresses are no sign of life, because it may be a replica.
+    /// Called for each reply during a login.
+    using OnReply = std::function<void()>;
     static Result<std::unique_ptr<Connection>> open_one(const Options& options, const Place& place, const Login& login,
-                                                        bool is_one_of_several, Deadline deadline);
+                                                        const OnReply& note_reply, Deadline deadline);
     Result<void> pin(const Options& options, Deadline deadline);
     /// Waits for the socket events in `status`, and replaces them with those that occurred. False at the deadline.
     bool wait(int& status, Deadline deadline);

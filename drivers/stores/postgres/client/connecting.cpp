@@ -51,6 +51,7 @@ Result<std::unique_ptr<Connection>> Connection::open(const Options& options, Dea
     bool timed_out = false;
     // Attempts that used up their share, each with the end of its `connect_timeout`. They resume if all others fail.
     std::vector<std::pair<std::unique_ptr<Connection>, Deadline>> unfinished;
+    std::vector<Place> slow;  // these have replied, but have not finished their logins in time
     const auto logs_in = [&](std::unique_ptr<Connection>& connection, Deadline until, Deadline limit) {
         auto up = connection->log_in(places->size() > 1, until);
         if (up) {
@@ -60,7 +61,9 @@ Result<std::unique_ptr<Connection>> Connection::open(const Options& options, Dea
         if (connection->connecting() && until < limit) {
             unfinished.emplace_back(std::move(connection), limit);
         } else {
-            timed_out |= std::chrono::steady_clock::now() >= until;
+            const bool is_late = std::chrono::steady_clock::now() >= until;
+            timed_out |= is_late;
+            if (is_late && connection->has_replied_ && !connection->reports_replies_) slow.push_back(connection->place_);
             faults.push_back(std::move(up).error());
         }
         return false;
@@ -76,14 +79,29 @@ Result<std::unique_ptr<Connection>> Connection::open(const Options& options, Dea
             auto made = start(options, *parameters, (*hosts)[j]);
             if (!made) return made;
             (*made)->user_ = user;
-            if (places->size() == 1) (*made)->watched_ = watched;  // behind a pooler, the first query may wait
+            if (places->size() == 1) (*made)->wait_for_login(watched);
             const Deadline limit = std::min(deadline, std::chrono::steady_clock::now() + options.connect_timeout);
             if (logs_in(*made, std::min(limit, end_of_share(place_end, hosts->size() - j)), limit)) return made;
         }
     }
     for (auto& [connection, limit] : unfinished)
         if (logs_in(connection, limit, limit)) return std::move(connection);
+    for (const Place& place : std::exchange(slow, {})) {
+        base::ServerWait::login_was_answered();
+        const Deadline until = base::ServerWait::extended(deadline);
+        if (std::chrono::steady_clock::now() >= until) break;
+        auto made = start(options, *parameters, place);
+        if (!made) return made;
+        (*made)->user_ = user;
+        (*made)->wait_for_login(watched);
+        if (logs_in(*made, until, until)) return made;
+    }
     return combine_faults(faults, timed_out);
+}
+
+void Connection::wait_for_login(const driver::Watched& watched) {
+    reports_replies_ = true;
+    watched_ = watched;  // behind a pooler, the first query may wait
 }
 
 Result<std::unique_ptr<Connection>> Connection::start(const Options& options, Parameters parameters,
@@ -103,17 +121,21 @@ Result<std::unique_ptr<Connection>> Connection::start(const Options& options, Pa
     std::shared_ptr<PGconn> owner(raw, [process = ::getpid()](PGconn* closed) {
         if (::getpid() == process) PQfinish(closed);  // see `inherited`
     });
-    return std::unique_ptr<Connection>(new Connection(std::move(owner), options.statement_timeout));
+    std::unique_ptr<Connection> made(new Connection(std::move(owner), options.statement_timeout));
+    made->place_ = place;
+    return made;
 }
 
-Result<void> Connection::connect(bool reports_replies, Deadline deadline) {
+Result<void> Connection::connect(Deadline deadline) {
     if (PQstatus(connection_) == CONNECTION_BAD) polling_ = PGRES_POLLING_FAILED;
     while (connecting()) {
         const bool reads = polling_ == PGRES_POLLING_READING;
-        if (!wait(reads ? POLLIN : POLLOUT, reports_replies ? base::ServerWait::extended(deadline) : deadline))
+        if (!wait(reads ? POLLIN : POLLOUT, reports_replies_ ? base::ServerWait::extended(deadline) : deadline))
             return unreachable(server_of(connection_) + " timed out");
         polling_ = PQconnectPoll(connection_);
-        if (reports_replies && reads && polling_ != PGRES_POLLING_FAILED) base::ServerWait::login_was_answered();
+        if (!reads || polling_ == PGRES_POLLING_FAILED) continue;
+        has_replied_ = true;
+        if (reports_replies_) base::ServerWait::login_was_answered();
     }
     if (polling_ != PGRES_POLLING_OK || PQsetnonblocking(connection_, 1) != 0)
         return connect_error(PQerrorMessage(connection_));
@@ -121,7 +143,7 @@ Result<void> Connection::connect(bool reports_replies, Deadline deadline) {
 }
 
 Result<void> Connection::log_in(bool is_one_of_several, Deadline deadline) {
-    if (auto up = connect(!is_one_of_several, deadline); !up) return up;
+    if (auto up = connect(deadline); !up) return up;
     if (PQserverVersion(connection_) < 140000)
         return Error(ErrorKind::misconfigured, "the PostgreSQL server is too old", {}, "use version 14 or newer")
             .with_code("postgres-version");

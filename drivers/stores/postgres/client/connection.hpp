@@ -106,8 +106,10 @@ private:
 
     static Result<std::unique_ptr<Connection>> start(const Options& options, Parameters parameters, const Place& place);
     /// If it fails and `connecting` is still true, the deadline has passed and another call can resume the attempt.
-    /// The replies of one of several addresses are no sign of life, because it may be a standby.
     Result<void> log_in(bool is_one_of_several, Deadline deadline);
+    /// Makes the replies to the login a sign of life, for which it may pass its deadline. One of several addresses may
+    /// be a standby, so it gets that only after all have failed.
+    void wait_for_login(const driver::Watched& watched);
     bool connecting() const noexcept { return polling_ == PGRES_POLLING_READING || polling_ == PGRES_POLLING_WRITING; }
     Result<void> pin_settings(Deadline deadline);
     static void on_notice(void* self, const PGresult* notice);
@@ -116,7 +118,7 @@ private:
     bool wait(short events, Deadline deadline) const;
     /// The same for the reply to a statement. The watch may take the connection over.
     bool await_reply(Deadline deadline);
-    Result<void> connect(bool reports_replies, Deadline deadline);
+    Result<void> connect(Deadline deadline);
     Result<void> flush(Deadline deadline);
     /// Returns the next result of a statement, or null after the last one.
     Result<PGresult*> next(Deadline deadline);
@@ -136,6 +138,8 @@ private:
     std::shared_ptr<PGconn> owner_;  ///< shared with the watch while a statement is unanswered
     pid_t process_ = ::getpid();
     PostgresPollingStatusType polling_ = PGRES_POLLING_WRITING;
+    Place place_;
+    bool has_replied_ = false, reports_replies_ = false;  ///< during the login
     bool pooled_ = false;
     Params identity_;
     driver::UserWatch user_;

@@ -11,6 +11,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 /// A store in MySQL, MariaDB, PostgreSQL, H2 or TiDB that runs its statements on connections supplied by a host, such
@@ -44,7 +45,7 @@ struct Replies {
 /// A borrowed connection to the primary server, in auto-commit mode and outside any transaction of the application.
 /// The store starts and ends its transactions with SQL. The destructor returns the connection; by then the store has
 /// either left the session as it found it, or called `discard`. **Threads**: used by the thread that borrowed it,
-/// except after it was stopped with `resume`.
+/// except after a statement has passed its deadline.
 class Connection {
 public:
     virtual ~Connection() = default;
@@ -74,6 +75,10 @@ enum class Purpose : std::uint8_t {
     renewal,      ///< lease renewals, which must get a connection even if handlers hold the whole pool
     maintenance,  ///< start-up checks, schema changes, recovery, clean-up and admin sessions; may take long
 };
+
+/// With this error code, `borrow` may return early while the host goes on logging in or checking a connection. It is
+/// then called again, with short deadlines, for as long as the request waits for a slow server.
+inline constexpr std::string_view still_connecting = "host-connecting";
 
 /// The host's pool. The store borrows one connection for each call, and never a second one while it holds the first.
 /// **Threads**: safe.

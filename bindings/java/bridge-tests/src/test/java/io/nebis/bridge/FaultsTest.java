@@ -10,6 +10,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -54,6 +57,46 @@ class FaultsTest {
             for (String order : List.of("a", "b")) {
                 assertThatThrownBy(() -> shop.orders().ship(order)).isInstanceOfSatisfying(IdempotentException.class,
                         refusal -> assertThat(refusal.getProblem()).contains("unavailable"));
+            }
+            relay.set(Relay.State.UP);
+            awaitService(shop);
+        }
+    }
+
+    /** To JDBC, a paused or full pooler and a slow login look like this. */
+    @ParameterizedTest
+    @ValueSource(strings = {"postgres", "mysql-server"})
+    void aRequestWaitsThroughASilenceThatOutlastsItsBudget(String server) throws Exception {
+        try (Relay relay = new Relay(Databases.address(server));
+                Shop shop = Shop.start(Databases.hikari(Databases.url(server, relay.address()), 2),
+                        "nebis.idempotent.budget-millis=3000")) {
+            awaitService(shop);
+            assertWaitsThroughAPause(shop, relay);
+            relay.set(Relay.State.DOWN);
+            assertWaitsThroughAPause(shop, relay);
+        }
+    }
+
+    private static void assertWaitsThroughAPause(Shop shop, Relay relay) throws Exception {
+        relay.set(Relay.State.PAUSED);
+        CompletableFuture<String> receipt = CompletableFuture.supplyAsync(() -> shop.orders().ship(Shop.unique()));
+        assertThatThrownBy(() -> receipt.get(4, TimeUnit.SECONDS)).isInstanceOf(TimeoutException.class);
+        relay.set(Relay.State.UP);
+        assertThat(receipt.get()).isNotEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"postgres", "mariadb", "mysql-server"})
+    void connectionsOutlastAPauseIfTheServerWouldGiveNoOther(String server) throws Exception {
+        try (Relay relay = new Relay(Databases.address(server));
+                Shop shop = Shop.start(Databases.hikari(Databases.url(server, relay.address()), 2),
+                        "nebis.idempotent.budget-millis=1000")) {
+            awaitService(shop);
+            relay.setFull(true);
+            relay.set(Relay.State.PAUSED);
+            // The first leaves a statement unanswered, and the others have the idle connections checked.
+            for (int i = 0; i < 4; i++) {
+                assertThatThrownBy(() -> shop.orders().ship(Shop.unique())).isInstanceOf(IdempotentException.class);
             }
             relay.set(Relay.State.UP);
             awaitService(shop);

@@ -15,7 +15,7 @@ import java.util.function.BooleanSupplier;
 
 /** A TCP proxy in front of a test database on loopback. */
 final class Relay implements AutoCloseable {
-    enum State { UP, DOWN, HUNG }
+    enum State { UP, DOWN, HUNG, PAUSED }
 
     private final ServerSocket listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
     private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
@@ -24,6 +24,7 @@ final class Relay implements AutoCloseable {
     private final Set<Socket> awaitingReply = ConcurrentHashMap.newKeySet();
     private volatile List<String> trips;
     private volatile State state = State.UP;
+    private volatile boolean isFull;
 
     private record Loss(String text, BooleanSupplier applied) { }
 
@@ -36,7 +37,7 @@ final class Relay implements AutoCloseable {
         spawn(() -> {
             while (true) {
                 Socket client = listener.accept();
-                if (state == State.DOWN) {
+                if (state == State.DOWN || isFull) {
                     client.close();
                     continue;
                 }
@@ -51,11 +52,27 @@ final class Relay implements AutoCloseable {
         return "127.0.0.1:" + listener.getLocalPort();
     }
 
-    /** DOWN ends all connections, as a restart does. HUNG keeps them open and drops their bytes. */
-    void set(State next) throws IOException {
+    /** DOWN ends all connections, as a restart does. HUNG keeps them open and drops their bytes, and PAUSED delays them. */
+    synchronized void set(State next) throws IOException {
         state = next;
+        notifyAll();
         for (Socket socket : next == State.DOWN ? sockets : Set.<Socket>of()) {
             socket.close();
+        }
+    }
+
+    /** While it is full, it refuses new connections. */
+    void setFull(boolean full) {
+        isFull = full;
+    }
+
+    private synchronized void awaitEndOfPause() throws IOException {
+        try {
+            while (state == State.PAUSED) {
+                wait();
+            }
+        } catch (InterruptedException e) {
+            throw new IOException(e);
         }
     }
 
@@ -95,6 +112,7 @@ final class Relay implements AutoCloseable {
                         && loss.compareAndSet(next, null)) {
                     return;
                 }
+                awaitEndOfPause();
                 if (state == State.UP) {
                     to.getOutputStream().write(buffer, 0, size);
                 }

@@ -50,6 +50,11 @@ public abstract class SqlHost<C> extends Host {
         }
     }
 
+    /** Ends {@link #borrow} early while a login goes on. The engine asks again. */
+    public static final class StillConnecting extends SQLException {
+        private static final long serialVersionUID = 1L;
+    }
+
     protected SqlHost() {
         this(false);
     }
@@ -104,6 +109,8 @@ public abstract class SqlHost<C> extends Host {
                 borrowed.put(id, connection);
             }
             return end(out.number(id), null, false);
+        } catch (StillConnecting e) {
+            return out.number(0).number(STILL_RUNNING).array();
         } catch (SQLException failure) {
             return end(out.number(0), failure, false);
         }

@@ -6,12 +6,14 @@ import static org.awaitility.Awaitility.await;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.nebis.jni.SqlHost.Purpose;
+import io.nebis.jni.SqlHost.StillConnecting;
 import io.nebis.jni.Statement;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -133,7 +135,7 @@ class GivenUpConnectionsTest {
         JdbcSession winner = patiently().pollInSameThread().until(
                 () -> first.lastRun().hasEnded() ? first : second, one -> one.lastRun().hasEnded());
         host.giveBack(winner, false);
-        assertThat(host.borrow(Purpose.REQUEST, PATIENCE.toMillis())).isSameAs(winner);
+        assertThat(borrow(host)).isSameAs(winner);
         host.giveBack(first, true);
         host.giveBack(second, true);
     }
@@ -153,9 +155,14 @@ class GivenUpConnectionsTest {
         return (isPostgres ? "SELECT pg_advisory_lock(%d)" : "SELECT GET_LOCK('%d', 600)").formatted(lock);
     }
 
+    private static JdbcSession borrow(JdbcHost host) {
+        return patiently().pollInSameThread().ignoreException(StillConnecting.class)
+                .until(() -> host.borrow(Purpose.REQUEST, PATIENCE.toMillis()), Objects::nonNull);
+    }
+
     private JdbcSession startWaiting(JdbcHost host) throws SQLException {
         String mark = UUID.randomUUID().toString();
-        JdbcSession session = host.borrow(Purpose.REQUEST, PATIENCE.toMillis());
+        JdbcSession session = borrow(host);
         host.run(session, List.of(new Statement(lockStatement() + ", '" + mark + "'", List.of(), 0)), 1);
         // The mark is split, so that this query does not find itself.
         String running = isPostgres ? "pg_stat_activity WHERE query" : "information_schema.processlist WHERE info";
@@ -172,7 +179,7 @@ class GivenUpConnectionsTest {
     }
 
     private static void assertServes(JdbcHost host) throws SQLException {
-        JdbcSession session = host.borrow(Purpose.REQUEST, PATIENCE.toMillis());
+        JdbcSession session = borrow(host);
         assertThat(host.run(session, List.of(new Statement("SELECT 1", List.of(), 0)), PATIENCE.toMillis()).replies())
                 .hasSize(1);
         host.giveBack(session, false);

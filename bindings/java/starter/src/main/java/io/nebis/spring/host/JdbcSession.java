@@ -152,23 +152,29 @@ final class JdbcSession {
         return run == null ? 0 : run.runningNanos();
     }
 
-    /** Marks the session as broken unless the server responds. */
-    void check() {
+    /** Marks the session as broken unless the server responds. A patient check can be ended with {@link #closeSocket}. */
+    void check(boolean isPatient) {
+        int millis = isPatient && socket != null ? MAX_SILENCE_MILLIS : CHECK_SECONDS * 1000;
         attempt(() -> {
-            if (!use(CHECK_SECONDS * 1000).isValid(CHECK_SECONDS)) {
+            if (!use(millis).isValid(millis / 1000)) {
                 markBroken();
             }
         });
+    }
+
+    /** Makes a running statement or check fail, if the driver's socket is known. */
+    void closeSocket() {
+        markBroken();
+        if (socket != null) {
+            attempt(socket::close);
+        }
     }
 
     /** A pool gets the connection back either as it was, or disconnected. */
     void close() {
         // It repeats, because a driver with several hosts may reconnect and send the statement again.
         while (lastRun != null && !lastRun.hasEnded()) {
-            markBroken();
-            if (socket != null) {
-                attempt(socket::close);
-            }
+            closeSocket();
             lastRun.await(CHECK_SECONDS * 1000);
         }
         if (!broken) {

@@ -2,13 +2,16 @@
 package io.nebis.spring.host;
 
 import io.nebis.jni.SqlHost.Purpose;
+import io.nebis.jni.SqlHost.StillConnecting;
 import java.sql.SQLException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Executor;
@@ -50,8 +53,9 @@ final class JdbcSessions {
     private final Deque<JdbcSession> idle = new ArrayDeque<>();
     private final Set<JdbcSession> inMaintenance = new HashSet<>();
     private final List<Borrower> waiting = new ArrayList<>();
+    /** The sessions that are being checked, and since when. */
+    private final Map<JdbcSession, Long> checks = new HashMap<>();
     private int opening;
-    private int checking;
     private int closing;
     /** When connecting last started or failed. */
     private long attemptedAt;
@@ -78,7 +82,7 @@ final class JdbcSessions {
         threads.execute(this::upkeep);
     }
 
-    /** Returns null if all connections stay in use. */
+    /** Returns null if all connections stay in use. Only the engine can tell how long the server is worth waiting for. */
     synchronized JdbcSession borrow(Purpose purpose, long timeoutMillis) throws SQLException {
         long timeout = TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
         servesRequests |= purpose != Purpose.MAINTENANCE;
@@ -89,20 +93,30 @@ final class JdbcSessions {
         Borrower borrower = new Borrower(purpose);
         waiting.add(borrower);
         waiting.sort(Comparator.comparing(other -> other.purpose != Purpose.RENEWAL));
+        BooleanSupplier hasEnded = () -> borrower.session != null || closed
+                || held.isEmpty() && connectFailure != null && connectFailure != earlier;
+        long deadline = System.nanoTime() + timeout;
         try {
             dispatch();
-            await(timeout, () -> borrower.session != null || closed
-                    || held.isEmpty() && connectFailure != null && connectFailure != earlier);
+            for (long left = timeout; left > 0 && !hasEnded.getAsBoolean(); left = deadline - System.nanoTime()) {
+                if (left < timeout && purpose != Purpose.MAINTENANCE && !isPoolFull()) {
+                    throw new StillConnecting();
+                }
+                await(Math.min(left, SLOW_STATEMENT), hasEnded);
+            }
         } finally {
             waiting.remove(borrower);
         }
-        // If a statement hangs too, the server is at fault, and a larger pool would not help.
-        boolean isPoolFull = !closed && held.size() > checking && !hasStatementOlderThan(SLOW_STATEMENT);
-        if (borrower.session != null || isPoolFull) {
+        if (borrower.session != null || isPoolFull()) {
             return borrower.session;
         }
-        throw connectFailure != null ? connectFailure : new SQLException(
-                closed ? "the engine is closed" : "no connection within " + timeoutMillis + " ms", "08001");
+        throw connectFailure != null ? connectFailure
+                : new SQLException(closed ? "the engine is closed" : "no connection in time", "08001");
+    }
+
+    /** If a statement hangs too, the server is at fault, and a larger pool would not help. */
+    private boolean isPoolFull() {
+        return !closed && held.size() > checks.size() && !hasStatementOlderThan(SLOW_STATEMENT);
     }
 
     synchronized void giveBack(JdbcSession session) {
@@ -124,6 +138,9 @@ final class JdbcSessions {
         closed = true;
         stopUpkeep.release();
         List.copyOf(idle).forEach(this::drop);
+        if (!connector.pooled()) {
+            endChecks();
+        }
         notifyAll();
         await(MAX_CLOSE_WAIT, () -> held.isEmpty() && opening == 0 && closing == 0);
     }
@@ -136,15 +153,16 @@ final class JdbcSessions {
         if (waiting.removeIf(this::lend)) {
             notifyAll();
         }
-        int wanted = waiting.size() - checking;
+        int overdue = overdueChecks();
+        int wanted = waiting.size() - (checks.size() - overdue);
         for (; wanted > 0 && !idle.isEmpty() && idle.peek().idleNanos() > CHECK_AFTER_IDLE; wanted--) {
             JdbcSession session = idle.peek();
             threads.execute(() -> check(session));
-            idle.pop();
-            checking++;
+            checks.put(idle.pop(), System.nanoTime());
         }
-        boolean needsReplacement = held.isEmpty() ? connector.pooled() && servesRequests : isOld(newest());
-        if (mayConnect(Math.max(wanted, needsReplacement ? 1 : 0))) {
+        boolean needsReplacement = overdue > 0
+                || (held.isEmpty() ? connector.pooled() && servesRequests : isOld(newest()));
+        if (mayConnect(Math.max(wanted, needsReplacement ? 1 : 0), held.size() - overdue)) {
             threads.execute(this::connect);
             opening++;
             attemptedAt = System.nanoTime();
@@ -214,12 +232,12 @@ final class JdbcSessions {
         return isOld(session) && session != newest() && usableForRequests() > 1;
     }
 
-    private boolean mayConnect(int wanted) {
+    private boolean mayConnect(int wanted, int alive) {
         long pause = System.nanoTime() - attemptedAt;
         // An attempt that hangs must not prevent all later ones.
         int expected = pause > SLOW_CONNECT && !connector.pooled() ? 0 : opening;
-        boolean urgent = held.isEmpty() && !waiting.isEmpty();
-        return wanted > expected && held.size() + expected < MAX_SESSIONS
+        boolean urgent = alive == 0 && !waiting.isEmpty();
+        return wanted > expected && alive + expected < MAX_SESSIONS
                 && held.size() + opening + closing < MAX_CONNECTIONS
                 && (connectFailure == null || pause > (urgent ? TICK : SLOW_CONNECT));
     }
@@ -240,6 +258,10 @@ final class JdbcSessions {
                 attemptedAt = System.nanoTime();
                 notifyAll();
             } else {
+                if (overdueChecks() > 0 && !connector.pooled()) {
+                    endChecks();
+                    dropUnchecked();
+                }
                 held.add(session);
                 if (held.size() > MAX_SESSIONS) {
                     drop(session);
@@ -259,16 +281,43 @@ final class JdbcSessions {
                 : new SQLException(failure.toString(), "08001");
     }
 
+    /**
+     * The network may only have paused, and a full server would give no other connection. So the check goes on until a
+     * replacement exists, unless that needs this session's place in the application's pool.
+     */
     private void check(JdbcSession session) {
-        session.check();
+        session.check(!connector.pooled());
         synchronized (this) {
-            checking--;
+            if (checks.remove(session) == null) {
+                drop(session);
+                return;
+            }
             if (session.isBroken()) {
-                // After a restart or a failover the others are dead too, and each check may take seconds.
-                idle.stream().filter(other -> other.idleNanos() > CHECK_AFTER_IDLE).toList().forEach(this::drop);
+                dropUnchecked();
             }
             giveBack(session);
         }
+    }
+
+    private int overdueChecks() {
+        int overdue = 0;
+        for (long since : checks.values()) {
+            overdue += System.nanoTime() - since > SLOW_CONNECT ? 1 : 0;
+        }
+        return overdue;
+    }
+
+    private void endChecks() {
+        for (JdbcSession session : checks.keySet()) {
+            held.remove(session);
+            threads.execute(session::closeSocket);
+        }
+        checks.clear();
+    }
+
+    /** After a restart or a failover the others are dead too, and each check may take seconds. */
+    private void dropUnchecked() {
+        idle.stream().filter(other -> other.idleNanos() > CHECK_AFTER_IDLE).toList().forEach(this::drop);
     }
 
     private void drop(JdbcSession session) {
