@@ -13,7 +13,8 @@ namespace nebis::plain_sql {
 class LateConnection final : public driver::SessionWatch::Unanswered {
 public:
     /// `rollback` ends the transaction that the statements leave open, if they do.
-    LateConnection(std::unique_ptr<Connection>&& connection, std::vector<SqlStatement> rollback, bool marks_transactions)
+    LateConnection(std::unique_ptr<Connection>&& connection, std::vector<SqlStatement> rollback,
+                   bool marks_transactions)
         : connection_(std::move(connection)), rollback_(std::move(rollback)), marks_transactions_(marks_transactions) {}
     ~LateConnection() override {
         const Replies result = connection_->resume(std::nullopt);

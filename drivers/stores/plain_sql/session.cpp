@@ -73,7 +73,10 @@ void Session::write(std::span<const FinishRequest> finishes, std::span<Result<Fi
     const Deadline now = std::chrono::steady_clock::now();
     const Deadline patience = now + std::min<Deadline::duration>(locked_finish_patience, (deadline - now) / 4);
     driver::settle_skipped(
-        finishes, finished, [&](auto some, auto outcomes) { write_or_split({some, outcomes}, deadline); },
+        finishes, finished,
+        [&](auto some, auto outcomes) {
+            write_or_split({some, outcomes}, deadline);
+        },
         [&](const FinishRequest& one) { return settle(one, patience, deadline); });
 }
 

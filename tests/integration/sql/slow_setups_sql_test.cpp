@@ -134,8 +134,8 @@ TEST(SlowLoginAmongAddresses, requests_wait_for_postgres) {
 }
 
 TEST(SlowLoginAmongAddresses, requests_wait_for_mariadb) {
-    expect_requests_to_wait_for_a_slow_login<MariadbServer>(
-        "mariadb-replicated", [](const auto& options) { return mysql::store(options); });
+    expect_requests_to_wait_for_a_slow_login<MariadbServer>("mariadb-replicated",
+                                                            [](const auto& options) { return mysql::store(options); });
 }
 
 TEST(SlowPooler, requests_wait_while_it_is_full) {

@@ -63,7 +63,8 @@ Result<std::unique_ptr<Connection>> Connection::open(const Options& options, Dea
         } else {
             const bool is_late = std::chrono::steady_clock::now() >= until;
             timed_out |= is_late;
-            if (is_late && connection->has_replied_ && !connection->reports_replies_) slow.push_back(connection->place_);
+            if (is_late && connection->has_replied_ && !connection->reports_replies_)
+                slow.push_back(connection->place_);
             faults.push_back(std::move(up).error());
         }
         return false;
