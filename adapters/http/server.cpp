@@ -159,7 +159,7 @@ Result<void> Server::start() {
         route.pass = [text = impl.service->documentation()](const Request&) { return text; };
         if (auto added = impl.service->router().add(std::move(route)); !added) return added;
     }
-    // The pool starts its threads on demand. If memory is short by then, it must have one for the probes.
+    // The pool starts its threads on demand. If memory is short by then, it must already have one.
     impl.service->pool().post([] {});
     if (auto listening = impl.wire.start(); !listening) return listening;
     impl.started = true;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Requests wait for a living server with TLS, behind a pooler, and among several addresses.
 #include "../../unit/runtime/log_lines.hpp"
+#include "base/server_wait.hpp"
 #include "faultproxy/fault_proxy.hpp"
 #include "nebis/nebis.hpp"
 #include "on_sql.hpp"
@@ -111,33 +112,6 @@ TEST(SlowPooler, requests_wait_while_it_is_one_of_several_addresses) {
         postgres::store(options), [&] { other.run("BEGIN"); }, [&] { other.run("COMMIT"); });
 }
 
-/// The first address is silent, and a login at the second takes longer than an address's share of the time.
-template <class Servers, class MakeStore>
-void expect_requests_to_wait_for_a_slow_login(const std::string& group, MakeStore make_store) {
-    Servers servers(group);
-    faultproxy::FaultProxy slow(servers.port()), silent(servers.port());
-    auto options = servers.options();
-    options.addresses = {silent.address(), slow.address()};
-    const auto hold = [&] {
-        servers.pause(group + "-replica");
-        slow.set(faultproxy::Way::to_client, {.delay = std::chrono::milliseconds(400)});
-        slow.cut();
-        silent.cut();
-        silent.black_hole(true);
-    };
-    expect_requests_to_wait(make_store(options), hold, [&] { servers.resume(group + "-replica"); });
-}
-
-TEST(SlowLoginAmongAddresses, requests_wait_for_postgres) {
-    expect_requests_to_wait_for_a_slow_login<PostgresServer>(
-        "postgres-replicated", [](const auto& options) { return postgres::store(options); });
-}
-
-TEST(SlowLoginAmongAddresses, requests_wait_for_mariadb) {
-    expect_requests_to_wait_for_a_slow_login<MariadbServer>("mariadb-replicated",
-                                                            [](const auto& options) { return mysql::store(options); });
-}
-
 TEST(SlowPooler, requests_wait_while_it_is_full) {
     const PostgresServer servers("postgres-pgbouncer");
     auto options = servers.options();
@@ -145,6 +119,41 @@ TEST(SlowPooler, requests_wait_while_it_is_full) {
     ForeignSession other(servers.address(), "app", "single");
     expect_requests_to_wait(
         postgres::store(options), [&] { other.run("BEGIN"); }, [&] { other.run("COMMIT"); });
+}
+
+/// Lets a login go on while the server replies, as the engine does.
+class LoginWait final : public base::ServerWait {
+public:
+    Deadline limit() const noexcept override { return Deadline::max(); }
+    void server_is_busy(Deadline, Deadline, const base::SlowCause&) override {}
+    std::shared_ptr<const void> leave_unanswered() override { return nullptr; }
+
+private:
+    void on_login_reply(Deadline now) noexcept override { trust_server(now); }
+};
+
+/// The first address is silent, and a login at the second takes longer than that address's share of the time.
+void expect_a_slow_login_to_succeed(const auto& server, const auto& make_store) {
+    faultproxy::FaultProxy silent(server.port()), slow(server.port());
+    auto options = server.options();
+    options.addresses = {silent.address(), slow.address()};
+    const auto store = make_store(options);
+    const auto in = [](int seconds) { return std::chrono::steady_clock::now() + std::chrono::seconds(seconds); };
+    store->verify(in(30)).value();
+    silent.black_hole(true);
+    slow.set(faultproxy::Way::to_client, {.delay = std::chrono::milliseconds(300)});
+    EXPECT_FALSE(store->open(in(2)));
+
+    LoginWait wait;
+    EXPECT_TRUE(eventually([&] { return store->open(in(2)).has_value(); }));
+}
+
+TEST(SlowLoginAmongAddresses, succeeds_on_postgres) {
+    expect_a_slow_login_to_succeed(PostgresServer(), [](const auto& options) { return postgres::store(options); });
+}
+
+TEST(SlowLoginAmongAddresses, succeeds_on_mariadb) {
+    expect_a_slow_login_to_succeed(MariadbServer(), [](const auto& options) { return mysql::store(options); });
 }
 
 }  // namespace
