@@ -63,10 +63,14 @@ Transaction::Transaction(Database& database, Purpose purpose, Deadline deadline)
 
 Transaction::~Transaction() {
     if (!connection_) return;
-    if (state_ == State::open && !tidy(closing_statements(dialect_, "ROLLBACK", lock_names_))) state_ = State::broken;
-    // With auto-commit off, the read has begun a transaction.
-    if (state_ == State::peeked && !tidy({"ROLLBACK AND NO CHAIN NO RELEASE"})) state_ = State::broken;
+    if ((state_ == State::open || state_ == State::peeked) && !tidy(rollback_statements())) state_ = State::broken;
     if (state_ == State::broken && connection_) connection_->discard();
+}
+
+Statements Transaction::rollback_statements() const {
+    // With auto-commit off, the read has begun a transaction.
+    if (state_ == State::peeked) return {"ROLLBACK AND NO CHAIN NO RELEASE"};
+    return closing_statements(dialect_, "ROLLBACK", lock_names_);
 }
 
 bool Transaction::tidy(Statements statements) {
@@ -121,8 +125,8 @@ Rows Transaction::peek(std::string sql) {
     check_deadline(deadline_);
     const std::vector<SqlStatement> encoded = encode({std::move(sql)});
     check_sizes(encoded);
-    Replies result = run(encoded, false, deadline_);
     state_ = State::peeked;
+    Replies result = run(encoded, false, deadline_);
     // ProxySQL would send this read to a replica, but ties a session that has set a variable to its present server.
     constexpr int proxy_cannot_route = 9006;
     if (result.failure && result.failure->vendor_code == proxy_cannot_route) {
@@ -221,7 +225,7 @@ Replies Transaction::run(std::span<const SqlStatement> statements, bool ends, De
     if (!result.failure) database_.watch().server_has_replied();
     if (end == End::answered) return result;
     if (end == End::dead) return connection_->resume(std::nullopt);
-    auto rollback = ends ? std::vector<SqlStatement>() : encode(closing_statements(dialect_, "ROLLBACK", lock_names_));
+    auto rollback = ends ? std::vector<SqlStatement>() : encode(rollback_statements());
     database_.watch().keep(
         use_of(purpose_), sent,
         std::make_unique<LateConnection>(std::move(connection_), std::move(rollback), dialect_.mysql_family()));

@@ -62,6 +62,7 @@ private:
 
     std::vector<SqlStatement> encode(Statements statements) const;
     void check_sizes(std::span<const SqlStatement> statements) const;
+    Statements rollback_statements() const;
     /// Runs statements that clean up after the work, even a little past the deadline. Returns whether they succeeded.
     bool tidy(Statements statements);
     Replies run(std::span<const SqlStatement> statements, bool ends, Deadline deadline);

@@ -4,6 +4,7 @@ package io.nebis.bridge;
 import static io.nebis.bridge.Shop.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.nebis.spring.IdempotentException;
 import java.nio.charset.StandardCharsets;
@@ -79,10 +80,15 @@ class FaultsTest {
 
     private static void assertWaitsThroughAPause(Shop shop, Relay relay) throws Exception {
         relay.set(Relay.State.PAUSED);
-        CompletableFuture<String> receipt = CompletableFuture.supplyAsync(() -> shop.orders().ship(Shop.unique()));
-        assertThatThrownBy(() -> receipt.get(4, TimeUnit.SECONDS)).isInstanceOf(TimeoutException.class);
+        CompletableFuture<String> receipt = await().pollInSameThread().until(
+                () -> CompletableFuture.supplyAsync(() -> shop.orders().ship(Shop.unique())), FaultsTest::keepsWaiting);
         relay.set(Relay.State.UP);
         assertThat(receipt.get()).isNotEmpty();
+    }
+
+    /** A request that meets only closed connections is refused at once. */
+    private static boolean keepsWaiting(CompletableFuture<String> receipt) {
+        return catchThrowable(() -> receipt.get(4, TimeUnit.SECONDS)) instanceof TimeoutException;
     }
 
     @ParameterizedTest
