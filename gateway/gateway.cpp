@@ -60,6 +60,7 @@ struct Gateway::State {
 
     std::size_t stop() {
         const bool cuts_off = shared.connections > 0;
+        std::size_t cut_off = 0;
         {
             const std::lock_guard lock(workers_mutex);
             if (threads.empty()) {
@@ -70,6 +71,8 @@ struct Gateway::State {
             for (std::size_t i = 0; i < threads.size(); ++i)
                 workers[i]->loop.inbox()->post([&worker = *workers[i]] { worker.stop(); });
             threads.clear();
+            for (const auto& worker : workers)
+                for (const auto& [route, ids] : worker->cut_off) cut_off += ids.size();
             workers.clear();
         }
         using namespace std::chrono_literals;
@@ -78,7 +81,7 @@ struct Gateway::State {
         while (!(shared.hashing->idle_within(0ms) && engine.drain(0ms)) && std::chrono::steady_clock::now() < deadline)
             std::this_thread::sleep_for(10ms);
         if (!engine.drain(0ms)) base::never_destroy(shared.blocking);  // a call that remains may use the pool
-        return detail::give_up(engine);
+        return cut_off + detail::give_up(engine);
     }
 
     /// Returns when `task` has run on that worker's thread.

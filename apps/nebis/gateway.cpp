@@ -276,7 +276,7 @@ void add_gateway(CLI::App& app, ExitCode& code) {
         "  nebis gateway --config nebis.yaml --admin 127.0.0.1:9090\n"
         "  nebis gateway --demo\n\n"
         "Exit codes: 0 stopped, 2 usage, 5 invalid configuration, 6 store or port unavailable,\n"
-        "also if the stop had to leave results unstored.");
+        "also if the stop had to leave records unfinished.");
     command->callback([flags, &code] { code = run_gateway(*flags); });
 }
 

@@ -5,6 +5,7 @@
 #include "proxy/client.hpp"
 
 #include <algorithm>
+#include <tuple>
 #include <vector>
 
 namespace nebis::gateway {
@@ -16,6 +17,9 @@ constexpr std::size_t included_result_bytes = 2 * 1024;
 /// A result of this size may use the share of small requests.
 constexpr std::size_t max_small_result_bytes = 16 * 1024;
 
+/// A client that takes longer for one window has as good as stopped.
+constexpr std::chrono::milliseconds stalled_lag(2000);
+
 /// How long a client may take for one window before it is dropped for this use.
 std::optional<Clock::duration> max_lag(const Client& client, Use use) noexcept {
     using namespace std::chrono_literals;
@@ -23,7 +27,7 @@ std::optional<Clock::duration> max_lag(const Client& client, Use use) noexcept {
     // Its record keeps the status, but the body is lost. The alternative is to lose the results that wait behind it.
     if (client.has_only_copy) return use == Use::result ? std::optional<Clock::duration>(10s) : std::nullopt;
     if (!is_urgent && client.room.total() <= Memory::max_small_bytes) return std::nullopt;
-    return is_urgent && client.socket.is_blocked() ? 200ms : 2000ms;
+    return is_urgent && client.socket.is_blocked() ? 200ms : stalled_lag;
 }
 
 /// The reserve takes one result of any size.
@@ -145,7 +149,8 @@ void RoomQueue::sweep() noexcept {
     if (has_tickets || lagging_ > 0 || !unrecorded_.empty()) schedule();
 }
 
-/// Drops the slowest first, and last those whose response cannot be replayed.
+/// Drops the stalled first, and last those whose response cannot be replayed. Of those that are only slow, it drops the
+/// ones that have had least. Otherwise each retry would displace another client, and no download would end.
 void RoomQueue::drop_slow_clients(Use use, std::size_t bytes) {
     const Time now = Clock::now();
     std::vector<Client*> slow;
@@ -155,7 +160,10 @@ void RoomQueue::drop_slow_clients(Use use, std::size_t bytes) {
         if (const auto allowed = max_lag(*client, use); !client->is_dropped && allowed && client->lag(now) >= *allowed)
             slow.push_back(client);
     }
-    std::ranges::sort(slow, {}, [now](const Client* one) { return std::pair(one->has_only_copy, -one->lag(now)); });
+    std::ranges::sort(slow, {}, [now](const Client* one) {
+        const auto lag = one->lag(now);
+        return std::tuple(one->has_only_copy, lag < stalled_lag ? one->socket.bytes_written() : 0, -lag);
+    });
     for (Client* client : slow) {
         if (freed >= bytes) break;
         freed += client->room.total();

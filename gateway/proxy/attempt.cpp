@@ -10,6 +10,7 @@
 #include "proxy/dtm.hpp"
 #include "proxy/forwarding.hpp"
 #include "proxy/stripe.hpp"
+#include "telemetry/log.hpp"
 
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
@@ -116,6 +117,8 @@ Task<std::optional<Answer>> EngineCall::call_once(Request request) {
             }
             end_ = co_await relay_->run(std::exchange(slot_, {}));
             complete(grant->completion);
+            if (client_.worker.aborting && end_ == Relay::End::broken && grant->execution.fencing_token() != 0)
+                client_.worker.cut_off[route_.name].push_back(telemetry::key_hash(grant->execution.trace_id()));
             continue;
         }
         if (client_.socket.ended() && caller_gone.request_stop()) continue;

@@ -78,8 +78,10 @@ void Client::note_lag(bool is_lagging) noexcept {
         worker.room_queue.remove_lagging();
     }
     if (!is_lagging) return;
+    // However steadily it is read, the backlog of a response that was too large to store keeps other results waiting.
+    const bool has_backlog = has_only_copy && socket.unsent() > 2 * Loop::max_window;
     if (const auto moved = socket.bytes_read() + socket.bytes_written();
-        moved - moved_before_lag_ >= Loop::max_window) {
+        !has_backlog && moved - moved_before_lag_ >= Loop::max_window) {
         moved_before_lag_ = moved;
         earlier_lag_ = {};
     }

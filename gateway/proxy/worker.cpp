@@ -7,8 +7,11 @@
 #include "proxy/forwarding.hpp"
 #include "proxy/protection.hpp"
 #include "proxy/relay.hpp"
+#include "telemetry/settle_hint.hpp"
+#include "telemetry/telemetry.hpp"
 
 #include <algorithm>
+#include <ranges>
 
 namespace nebis::gateway {
 namespace {
@@ -311,6 +314,20 @@ Detached run_connection(Worker& worker, Descriptor descriptor, SocketAddress pee
     --worker.shared.connections;
 }
 
+void log_cut_off(const Shared& shared, const std::string& route, const std::vector<std::string>& record_ids) {
+    for (const auto ids : record_ids | std::views::chunk(telemetry::max_ids_in_line)) {
+        std::string detail = "record ids:";
+        for (const std::string& id : ids) detail.append(" ").append(id);
+        telemetry::log_of(shared.log_engine)
+            .log.write({.level = telemetry::Level::error,
+                        .message = "gave up on requests that the upstream has not finished; their outcomes are unknown",
+                        .operation = route,
+                        .count = ids.size(),
+                        .detail = detail,
+                        .hint = telemetry::settle_hint});
+    }
+}
+
 }  // namespace
 
 void Worker::serve(Descriptor descriptor, const SocketAddress& peer, Welcome welcome) noexcept {
@@ -330,6 +347,10 @@ void Worker::drain() noexcept {
 void Worker::stop() noexcept {
     draining = aborting = true;
     while (!clients.empty()) (*clients.begin())->waiter.wake();
+    try {
+        for (const auto& [route, ids] : cut_off) log_cut_off(shared, route, ids);
+    } catch (const std::bad_alloc&) {  // the dashboard still lists the records
+    }
     loop.stop();
 }
 

@@ -6,6 +6,7 @@
 #include "setup/setup.hpp"
 #include "upstream/pool.hpp"
 
+#include <map>
 #include <memory>
 #include <unordered_set>
 
@@ -28,7 +29,7 @@ struct Worker {
     void serve(Descriptor descriptor, const SocketAddress& peer, Welcome welcome) noexcept;
     /// Closes idle connections, and the others after their current request.
     void drain() noexcept;
-    /// Closes all connections and stops the loop.
+    /// Closes all connections, logs what that has cut off, and stops the loop.
     void stop() noexcept;
 
     Shared& shared;
@@ -37,6 +38,8 @@ struct Worker {
     Pool pool{loop};
     RoomQueue room_queue{*this};
     std::unordered_set<Client*> clients;
+    /// The ids of the records whose requests `stop` has cut off at the service, by route.
+    std::map<std::string, std::vector<std::string>> cut_off;
     std::size_t refused_connections = 0;  ///< those that are still open
     Time draining_since;
     bool draining = false;

@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
 """Clients that do not read a response which is too large to store cannot keep other results from being recorded."""
+import contextlib
 import socket
+import threading
 
 from support import GatewayTest, eventually, main, order
 from wire import Connection, Message, chunk, head
@@ -10,6 +12,20 @@ CLIENTS = 10
 
 class UnreadResponses(GatewayTest):
     def test_they_are_dropped_when_other_results_wait(self) -> None:
+        self.assert_dropped(bytes_per_second=0)
+
+    def test_a_steady_trickle_is_dropped_too(self) -> None:
+        self.assert_dropped(bytes_per_second=16_000)
+
+    def trickle(self, client: socket.socket, bytes_per_second: int) -> None:
+        def read() -> None:
+            with contextlib.suppress(OSError):
+                while not ended.wait(0.25) and client.recv(bytes_per_second // 4):
+                    pass
+        ended = self.gate()
+        threading.Thread(target=read, daemon=True).start()
+
+    def assert_dropped(self, bytes_per_second: int) -> None:
         def respond(connection: Connection, _: Message) -> None:
             release.wait()
             connection.socket.settimeout(None)
@@ -23,6 +39,8 @@ class UnreadResponses(GatewayTest):
             client.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 16 << 10)
             client.connect(("127.0.0.1", self.gateway.port))
             client.sendall(order(key))
+            if bytes_per_second:
+                self.trickle(client, bytes_per_second)
         eventually(lambda: self.service.runs == CLIENTS, "all requests")
         release.set()
         self.assert_logged("it had not read a response that cannot be replayed")

@@ -13,8 +13,7 @@
 namespace nebis::runtime {
 namespace {
 
-/// A line for each of thousands of claims would overflow the log's queue. This many ids fit into a line's detail.
-constexpr std::size_t max_ids_in_line = 64;
+using telemetry::max_ids_in_line;
 
 std::string_view abandoned_claim_message(OpenClaims::Stage stage) {
     switch (stage) {
