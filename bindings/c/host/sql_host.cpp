@@ -3,6 +3,7 @@
 
 #include "errors.hpp"
 #include "nebis/plain_sql.hpp"
+#include "sql/server_errors.hpp"
 
 #include <cstddef>
 #include <utility>
@@ -96,6 +97,11 @@ Error borrowing_error(const std::optional<plain_sql::Failure>& failure) {
                      "raise the size of its connection pool")
             .with_code("host-pool-full");
     const std::string& state = failure->sqlstate;
+    for (const auto* rule : {driver::find_error_by_number(driver::ErrorReader::native_mysql, failure->vendor_code),
+                             driver::find_error_by_state(driver::ErrorReader::native_postgres, state)})
+        if (rule && rule->code == "connections")
+            return Error(rule->kind, "the application's database has no free connection", failure->message, rule->hint)
+                .with_code("host-connections");
     // MySQL's 42000 also stands for "too many connections", so its codes for a wrong database are listed.
     const bool wrong_database = state == "3D000" || failure->vendor_code == 1044 || failure->vendor_code == 1049;
     if (state.starts_with("28") || wrong_database)

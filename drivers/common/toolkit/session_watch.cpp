@@ -109,7 +109,7 @@ struct SessionWatch::State {
     std::list<Deadline> waiting;   ///< when each statement that a thread waits for was sent
     std::list<Kept> kept;          ///< only the watching thread removes one
     std::optional<Report> report;  ///< empty unless the last question was answered
-    /// Since then the server has replied to logins, and has answered no question.
+    /// Since then the server has counted as alive, and has answered no question.
     std::optional<Deadline> only_logins_since;
     std::list<Kept> recovered;
     bool running = false, stopping = false;
@@ -118,6 +118,7 @@ struct SessionWatch::State {
     // Only the watching thread uses these.
     Ask spare;
     Deadline spare_opened{}, reachable_since{};
+    std::optional<Deadline> stall_seen;  ///< when a report last had a statement that was older than `spare_lifetime`
 
     /// Requires `mutex`. If no thread can be started, every wait ends at its deadline.
     void start() noexcept {
@@ -181,9 +182,10 @@ struct SessionWatch::State {
 
     /// Returns true if the question that starts now counts as a sign of life for as long as it has no answer.
     bool trusts_silence(Deadline now) {
-        if (logins == Logins::seen) return false;
-        if (silent_since.load() == Deadline{}) silent_since = now;
-        if (now - silent_since.load() >= base::max_wait_for_slow_store) return false;
+        if (logins == Logins::unseen && silent_since.load() == Deadline{}) silent_since = now;
+        // When a stall ends, the work that has piled up can keep a server from replying even to a login.
+        const auto since = logins == Logins::unseen ? silent_since.load() : stall_seen;
+        if (!since || now - *since >= base::max_wait_for_slow_store) return false;
         const std::lock_guard lock(mutex);
         only_logins_since = only_logins_since.value_or(now);
         return true;
@@ -197,6 +199,8 @@ struct SessionWatch::State {
         auto answer = ask(oldest);
         const Deadline now = Clock::now();
         if (answer) silent_since = Deadline{};
+        if (answer && std::ranges::any_of(answer->sessions, [](const auto& one) { return one.age > spare_lifetime; }))
+            stall_seen = now;
         const bool is_silent = may_be_silent && now - started >= max_ask_time;
         recover_kept();
         const bool is_full = !answer && answer.error().code().ends_with("-connections");
@@ -255,8 +259,7 @@ struct SessionWatch::State {
             now - sent >= base::max_wait_for_slow_store)
             return std::nullopt;
         return base::SlowCause{
-            logins == Logins::seen ? "the server replies to logins, but does not say what it is running"
-                                   : "the server does not answer on a spare connection either",
+            "the server does not say what it is running",
             "check whether a pooler is paused or full, and whether the server has a free connection"};
     }
 

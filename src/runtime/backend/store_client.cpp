@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <thread>
 #include <utility>
 
 namespace nebis::runtime {
@@ -107,6 +108,17 @@ void StoreJob::fail(const Error& error) {
             answered = true;
             break;
     }
+}
+
+const Error* StoreJob::error() const {
+    return std::visit(
+        []<class Out>(const Out& result) -> const Error* {
+            if constexpr (std::is_same_v<Out, std::monostate>)
+                return nullptr;
+            else
+                return result ? nullptr : &result.error();
+        },
+        out);
 }
 
 std::shared_ptr<StoreClient> StoreClient::make(std::shared_ptr<Store> store, std::string data_source,
@@ -374,12 +386,30 @@ std::optional<Error> StoreClient::with_session(Deadline deadline, std::function<
 void StoreClient::run_batch(std::span<Job* const> batch) noexcept {
     bool sent = false;
     try {
-        send(batch, sent);
+        do send(batch, sent);
+        while (await_free_connection(batch));
     } catch (const std::exception& fault) {
         const Error cause = base::resource_error(fault, sent ? ErrorKind::maybe_applied : ErrorKind::overloaded);
         for (Job* job : batch)
             if (static_cast<StoreJob*>(job)->unanswered()) job->fail(cause);
     }
+}
+
+/// A full server is alive, so it is waited for like a slow one. Returns true if the batch is to be sent again.
+bool StoreClient::await_free_connection(std::span<Job* const> batch) {
+    const auto error_of = [](Job* job) { return static_cast<StoreJob*>(job)->error(); };
+    const auto lacks_connection = [](const Error* error) { return error && error->code().ends_with("-connections"); };
+    if (!std::ranges::all_of(batch, lacks_connection, error_of) || stopping_) return false;
+    const auto now = Clock::now();
+    if (std::ranges::none_of(batch, [](const Job* job) { return job->limits().limit > job->limits().first; }))
+        return false;
+    const Deadline since = batch.front()->limits().since;
+    pace_.busy(since, now, {"the server has no free connection", error_of(batch.front())->hint()}, reporter_);
+    const auto pause = std::chrono::milliseconds(pause_after_refused_login) / 4;
+    if (now + 2 * pause >= latest_deadline(batch)) return false;
+    std::this_thread::sleep_for(pause);
+    for (Job* job : batch) static_cast<StoreJob*>(job)->out = {};
+    return true;
 }
 
 /// If a full or slow server gives no further session, the batch waits for one that is in use.
@@ -393,7 +423,10 @@ Result<std::unique_ptr<StoreSession>> StoreClient::take_session(std::span<Job* c
             if (auto shared = sessions_.await(can_share)) return shared;
         Wait login(*this, wait_limit(batch));  // its trust in the server ends with the login
         auto session = sessions_.take(std::min(latest_deadline(batch), Clock::now() + options_.session_wait));
-        if (session || (session.error().kind() != ErrorKind::overloaded && !pace_.is_slow())) return session;
+        if (session) return session;
+        const bool is_alive =
+            pace_.is_slow() || Clock::now() < pace_.signs().answered.load() + base::trust_in_busy_server;
+        if (session.error().kind() != ErrorKind::overloaded && !is_alive) return session;
         next_login_ = Clock::now() + pause_after_refused_login;
         if (auto shared = sessions_.await(can_share)) return shared;
         if (sessions_in_use_ == 0 || Clock::now() >= latest_deadline(batch)) return session;

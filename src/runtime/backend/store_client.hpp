@@ -39,6 +39,8 @@ public:
         : Job(others, {}, deadline, std::move(owner)), op(op), in(std::move(in)) {}
 
     void fail(const Error& error) override;
+    /// Null unless its result is an error.
+    const Error* error() const;
     /// True until its result is set.
     bool unanswered() const noexcept { return !answered && (out.index() == 0 || out.valueless_by_exception()); }
 
@@ -163,6 +165,7 @@ private:
     void count_failure(const Error* cause, Clock::time_point now, Deadline deadline) override;
     void record_result(bool ok, bool wrote, const Error* cause, Deadline deadline);
     void run_batch(std::span<Job* const> batch) noexcept override;
+    bool await_free_connection(std::span<Job* const> batch);
     Result<std::unique_ptr<StoreSession>> take_session(std::span<Job* const> batch);
     void send(std::span<Job* const> batch, bool& sent);
 

@@ -250,6 +250,19 @@ TEST_P(SlowSqlStore, requests_wait_on_a_server_without_a_free_connection) {
     for (auto& answer : answers) EXPECT_EQ(answer.get().outcome, Outcome::fresh);
 }
 
+TEST_P(SlowSqlStore, an_instance_without_a_connection_waits_until_the_server_has_room) {
+    open("scheduler-enabled: false", {.address = proxy().address()});
+    ASSERT_TRUE(eventually([&] { return send("first").get().outcome == Outcome::replayed; }));
+    fill_server();
+    proxy().cut();
+    ASSERT_TRUE(eventually([&] { return sessions() == 1; }));
+    auto answer = send("key");
+    EXPECT_EQ(answer.wait_for(seconds(4)), std::future_status::timeout);
+    limit_connections(database().either("-1", "0"));
+    EXPECT_EQ(answer.get().outcome, Outcome::fresh) << log_.text();
+    EXPECT_THAT(log_.text(), HasSubstr("the server has no free connection"));
+}
+
 TEST_P(SlowSqlStore, a_connection_outlasts_a_pause_of_the_network_if_the_server_would_give_no_other) {
     open("scheduler-enabled: false, budget-millis: 1000", {.address = proxy().address()});
     ASSERT_TRUE(eventually([&] { return send("first").get().outcome == Outcome::replayed; }));
