@@ -395,16 +395,26 @@ void StoreClient::run_batch(std::span<Job* const> batch) noexcept {
     }
 }
 
-/// A full server is alive, so it is waited for like a slow one. Returns true if the batch is to be sent again.
+/// A full server is alive, and so is a slow one at which a login has failed. Returns true if the batch, which has not
+/// reached it, is to be sent again.
 bool StoreClient::await_free_connection(std::span<Job* const> batch) {
     const auto error_of = [](Job* job) { return static_cast<StoreJob*>(job)->error(); };
-    const auto lacks_connection = [](const Error* error) { return error && error->code().ends_with("-connections"); };
-    if (!std::ranges::all_of(batch, lacks_connection, error_of) || stopping_) return false;
+    const auto all_have_code = [&](std::string_view end) {
+        return std::ranges::all_of(
+            batch,
+            [end](const Error* error) {
+                return error && error->kind() != ErrorKind::maybe_applied && error->code().ends_with(end);
+            },
+            error_of);
+    };
+    const bool is_full = all_have_code("-connections");
+    if (!is_full && !(all_have_code("-connection") && pace_.was_slow_lately(Clock::now()))) return false;
+    const auto may_wait = [](const Job* job) { return job->limits().limit > job->limits().first; };
+    if (stopping_ || std::ranges::none_of(batch, may_wait)) return false;
     const auto now = Clock::now();
-    if (std::ranges::none_of(batch, [](const Job* job) { return job->limits().limit > job->limits().first; }))
-        return false;
-    const Deadline since = batch.front()->limits().since;
-    pace_.busy(since, now, {"the server has no free connection", error_of(batch.front())->hint()}, reporter_);
+    if (is_full)
+        pace_.busy(batch.front()->limits().since, now,
+                   {"the server has no free connection", error_of(batch.front())->hint()}, reporter_);
     const auto pause = std::chrono::milliseconds(pause_after_refused_login) / 4;
     if (now + 2 * pause >= latest_deadline(batch)) return false;
     std::this_thread::sleep_for(pause);
