@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.json;
 
-import io.nebis.spring.json.ArgumentSnapshot.Place;
+import io.nebis.spring.json.Captured.Place;
+import io.nebis.spring.json.Captured.Role;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.reflect.Array;
@@ -10,12 +11,13 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.SortedMap;
-import java.util.TreeMap;
-import java.util.stream.Stream;
 import org.springframework.util.ObjectUtils;
 import org.springframework.util.ReflectionUtils;
 
@@ -28,6 +30,8 @@ public final class ArgumentChanges {
 
     /** A field that a step has assigned. */
     public record ChangedField(Object owner, Field field, Object oldValue) { }
+
+    private record Change(String path, Place old, Place now) { }
 
     private final Method method;
     private final Class<?> targetClass;
@@ -51,17 +55,17 @@ public final class ArgumentChanges {
 
     /** Returns the fields that have another value now. */
     public List<ChangedField> changedFields() {
-        return findChanges().keySet().stream().map(before.places()::get).filter(place -> place.field() != null)
+        return findChanges().stream().map(Change::old).filter(place -> place.field() != null)
                 .map(place -> new ChangedField(place.owner(), place.field(), place.value())).toList();
     }
 
     /** Returns the changes until now, which may be empty. */
     public byte[] write(long maxBytes) throws IOException {
         ByteArrayOutputStream lines = new ByteArrayOutputStream();
-        for (Map.Entry<String, Place> change : findChanges().entrySet()) {
-            String path = change.getKey();
-            Place old = before.places().get(path);
-            byte[] value = codec(path, old).write(change.getValue().value(), maxBytes);
+        for (Change change : findChanges()) {
+            String path = change.path();
+            Place old = change.old();
+            byte[] value = codec(path, old).write(change.now().value(), maxBytes);
             if (value != null) {
                 lines.writeBytes((path + " " + hash(old) + " ").getBytes(StandardCharsets.UTF_8));
                 lines.writeBytes(value);
@@ -76,42 +80,66 @@ public final class ArgumentChanges {
 
     /** Repeats the changes. A field that no longer has its old value stays, because it was loaded again since. */
     public void restore(byte[] written) throws IOException {
+        Map<String, Place[]> opened = new HashMap<>(Map.of("", before.root().places()));
         for (String line : new String(written, StandardCharsets.UTF_8).split("\n")) {
             String[] parts = line.split(" ", 3);
-            Place place = before.places().get(parts[0]);
-            if (place != null && hash(place).equals(parts[1])) {
+            Place place = placeAt(parts[0], opened);
+            if (place != null && place.role() != Role.PASSAGE && hash(place).equals(parts[1])) {
                 assign(place, codec(parts[0], place).read(parts[2].getBytes(StandardCharsets.UTF_8)));
             }
         }
     }
 
-    /** Returns the outermost places that have changed, as they are now. */
-    private SortedMap<String, Place> findChanges() {
-        SortedMap<String, Place> after = new ArgumentSnapshot(arguments, json).places();
-        SortedMap<String, Place> changes = new TreeMap<>();
-        after.forEach((path, now) -> {
-            Place old = before.places().get(path);
-            if (old == null || old.text().equals(now.text()) || isLazy(old.value())) {
-                return;
+    /** Returns null if there is no such place. {@code opened} keeps the places in each value on the way. */
+    private static Place placeAt(String path, Map<String, Place[]> opened) {
+        String parent = path.substring(0, path.lastIndexOf('/', path.length() - 2) + 1);
+        if (!opened.containsKey(parent)) {
+            Place holder = placeAt(parent, opened);
+            if (holder == null) {
+                return null;
             }
-            String changed = path;
-            // If the field's owner was replaced, the change is that of the place which holds the owner.
-            while (!hasSameOwner(before.places().get(changed), after.get(changed))) {
-                changed = parentOf(changed);
-            }
-            changes.put(changed, after.get(changed));
-        });
-        changes.keySet().removeIf(path -> Stream.iterate(parentOf(path), outer -> !outer.isEmpty(),
-                ArgumentChanges::parentOf).anyMatch(changes::containsKey));
+            opened.put(parent, holder.content().places());
+        }
+        return named(path.substring(parent.length()), opened.get(parent));
+    }
+
+    private static Place named(String name, Place[] sorted) {
+        int index = Arrays.binarySearch(sorted, Place.passage(name, null), Comparator.comparing(Place::name));
+        return index < 0 ? null : sorted[index];
+    }
+
+    /** Returns the outermost places that have changed, sorted by path. */
+    private List<Change> findChanges() {
+        List<Change> changes = new ArrayList<>();
+        addChanges("", before.root(), new ArgumentSnapshot(arguments, json).root(), changes);
         return changes;
     }
 
-    private static boolean hasSameOwner(Place old, Place now) {
-        return old != null && now != null && old.owner() == now.owner();
-    }
-
-    private static String parentOf(String path) {
-        return path.substring(0, path.lastIndexOf('/', path.length() - 2) + 1);
+    /** Returns true if a field's owner was replaced. The change is then that of the place which holds the owner. */
+    private static boolean addChanges(String path, Captured oldValue, Captured newValue, List<Change> changes) {
+        boolean isReplaced = false;
+        Place[] oldPlaces = oldValue.places();
+        Place[] newPlaces = newValue.places();
+        for (int i = 0; i < newPlaces.length; i++) {
+            Place now = newPlaces[i];
+            Place old = i < oldPlaces.length && oldPlaces[i].name().equals(now.name()) ? oldPlaces[i]
+                    : named(now.name(), oldPlaces);
+            if (old == null || old.content().isSame(now.content())) {
+                continue;
+            }
+            int firstInside = changes.size();
+            boolean isAssignable = old.role() != Role.PASSAGE && now.role() != Role.PASSAGE;
+            boolean hasChanged = isAssignable && !isLazy(old.value())
+                    && !old.content().text().equals(now.content().text());
+            hasChanged |= addChanges(path + now.name(), old.content(), now.content(), changes);
+            if (hasChanged && isAssignable && old.owner() == now.owner()) {
+                changes.subList(firstInside, changes.size()).clear();
+                changes.add(new Change(path + now.name(), old, now));
+            } else {
+                isReplaced |= hasChanged;
+            }
+        }
+        return isReplaced;
     }
 
     /** Loading a value does not change it. */
@@ -144,6 +172,6 @@ public final class ArgumentChanges {
     }
 
     private static String hash(Place place) {
-        return ArgumentSnapshot.hash(place.text()).substring(0, HASH_DIGITS);
+        return ArgumentSnapshot.hash(place.content().text()).substring(0, HASH_DIGITS);
     }
 }

@@ -2,7 +2,8 @@
 package io.nebis.spring.json;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import java.io.ByteArrayInputStream;
+import io.nebis.spring.json.Captured.Place;
+import io.nebis.spring.json.Captured.Role;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -12,19 +13,18 @@ import java.lang.reflect.Modifier;
 import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
+import java.util.Comparator;
+import java.util.HexFormat;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
 import org.springframework.aop.SpringProxy;
 import org.springframework.beans.BeanUtils;
 import org.springframework.core.annotation.AnnotatedElementUtils;
@@ -57,20 +57,55 @@ public final class ArgumentSnapshot {
         }
     };
 
+    /** Says how the objects of a class are read, so that the class is examined only once. */
+    private enum Form { IMMUTABLE, SCALAR, LAZY, LEFT_OUT, OPTIONAL, TREE, SET, MAP, SEQUENCE, OBJECT }
+
+    private static final ClassValue<Form> FORMS = new ClassValue<>() {
+        @Override
+        protected Form computeValue(Class<?> type) {
+            if (isScalar(type)) {
+                return Scalars.isImmutable(type) || Enum.class.isAssignableFrom(type) ? Form.IMMUTABLE : Form.SCALAR;
+            }
+            return LazyValues.of(type) == LazyValues.NONE ? compositeForm(type) : Form.LAZY;
+        }
+    };
+
     /**
-     * An argument, or a field of an object in it.
+     * A field that is read.
      *
-     * @param field null for an argument, like the owner
-     * @param text the value, with each object's class in place of its fields
-     * @param compared whether it is a part of the digest
+     * @param position its index among those of its class, when they are sorted by name
+     * @param role the most that it counts for
      */
-    record Place(Object owner, Field field, Object value, String text, boolean compared) { }
+    private record ReadField(Field field, String name, int position, Role role, Object unset) { }
+
+    private record Layout(DataClass data, String className, ReadField[] fields) { }
+
+    private static final ClassValue<Layout> LAYOUTS = new ClassValue<>() {
+        @Override
+        protected Layout computeValue(Class<?> type) {
+            DataClass data = DATA_CLASSES.get(type).orElseThrow();
+            List<DataClass.Member> read = data.members.stream().filter(one -> leadsToOwnData(one.field())).toList();
+            List<String> names = read.stream().map(member -> member.name().getValue() + "/").toList();
+            List<String> sorted = names.stream().sorted().toList();
+            ReadField[] fields = new ReadField[read.size()];
+            for (int i = 0; i < fields.length; i++) {
+                Field field = read.get(i).field();
+                boolean counts = !read.get(i).hidden() && !Modifier.isTransient(field.getModifiers());
+                // Whether an association is loaded differs between attempts.
+                Role role = isAssociation(field) ? Role.PASSAGE : counts ? Role.COMPARED : Role.UNCOMPARED;
+                fields[i] = new ReadField(field, names.get(i), sorted.indexOf(names.get(i)), role,
+                        DataClass.unsetValue(field));
+            }
+            return new Layout(data, type.getSimpleName(), fields);
+        }
+    };
 
     private final FieldJson json;
-    private final Set<Object> ancestors = Collections.newSetFromMap(new IdentityHashMap<>());
+    private final List<Object> ancestors = new ArrayList<>();
+    /** Which classes are data depends on the application's packages, so this is not shared. */
+    private final Map<Class<?>, Optional<Layout>> layouts = new IdentityHashMap<>();
     private final Set<String> skippedTypes = new TreeSet<>();
-    /** By paths such as "0/lines/2/id/". */
-    private SortedMap<String, Place> places = new TreeMap<>();
+    private final Captured root;
     private boolean hasTransientValues;
     private boolean hasUncomparedValues;
     private int values;
@@ -78,22 +113,26 @@ public final class ArgumentSnapshot {
     /** An argument that cannot be read is left out, and named by {@link #skippedTypes}. */
     public ArgumentSnapshot(Object[] arguments, FieldJson json) {
         this.json = json;
+        List<Place> places = new ArrayList<>();
         for (int i = 0; i < arguments.length; i++) {
-            String path = i + "/";
+            Object argument = arguments[i];
             try {
-                Object argument = arguments[i];
-                places.put(path, new Place(null, null, argument, describe(argument, path, true), argument != null));
+                places.add(new Place(i + "/", argument == null ? Role.UNCOMPARED : Role.COMPARED, null, null, argument,
+                        capture(argument, true)));
             } catch (RuntimeException | LinkageError unreadable) {
-                places.keySet().removeIf(other -> other.startsWith(path));
-                skippedTypes.add(arguments[i].getClass().getName());
+                skippedTypes.add(argument.getClass().getName());
             }
             values = 0;
         }
+        places.sort(Comparator.comparing(Place::name));
+        root = new Captured.Fields("", places.toArray(Place[]::new));
     }
 
     /** Returns a hash of the data. Unset fields are left out, so a deploy can add one. */
     public String digest() {
-        return hash(comparedText());
+        MessageDigest sha256 = ArgumentSubstitutes.sha256();
+        root.writeCompared(piece -> sha256.update(piece.getBytes(StandardCharsets.UTF_8)));
+        return HexFormat.of().formatHex(sha256.digest());
     }
 
     /** Returns the classes whose values are not a part of the digest, apart from those of beans. */
@@ -111,47 +150,20 @@ public final class ArgumentSnapshot {
         return hasUncomparedValues;
     }
 
-    SortedMap<String, Place> places() {
-        return places;
+    /** Returns the value whose places are the arguments. */
+    Captured root() {
+        return root;
     }
 
     static String hash(String text) {
-        try {
-            return ArgumentSubstitutes.digest(new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8)));
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        return HexFormat.of().formatHex(ArgumentSubstitutes.sha256().digest(text.getBytes(StandardCharsets.UTF_8)));
     }
 
-    private String comparedText() {
-        return places.entrySet().stream().filter(place -> place.getValue().compared())
-                .map(place -> quote(place.getKey()) + quote(place.getValue().text())).collect(Collectors.joining());
-    }
-
-    private String describe(Object value, String path, boolean compared) {
-        if (value == null) {
-            return "null";
-        }
-        if (++values > MAX_VALUES || ancestors.size() > FieldJson.MAX_DEPTH) {
-            throw new IllegalArgumentException("the argument is too large or too deep");
-        }
-        String scalar = scalarText(value);
-        if (scalar != null) {
-            return quote(scalar);
-        }
-        Object loaded = Objects.requireNonNullElse(LazyValues.loaded(value), value);
-        if (!ancestors.add(loaded)) {
-            return "cycle";
-        }
-        try {
-            return LazyValues.loaded(loaded) == null ? describeSubstitute(loaded, compared)
-                    : describeComposite(loaded, path, compared);
-        } finally {
-            ancestors.remove(loaded);
-        }
-    }
-
+    /** Returns null unless the value is a scalar. */
     static String scalarText(Object value) {
+        if (value instanceof String text) {
+            return text;
+        }
         if (value instanceof BigDecimal decimal) {
             return decimal.stripTrailingZeros().toString();
         }
@@ -162,63 +174,141 @@ public final class ArgumentSnapshot {
         if (scalar != null) {
             return scalar.format().apply(value);
         }
-        boolean hasText = value instanceof CharSequence || value instanceof Path || value instanceof File
-                || Supertypes.isJdk(value.getClass()) && BeanUtils.isSimpleValueType(value.getClass());
-        return hasText ? value.toString() : null;
+        return isScalar(value.getClass()) ? value.toString() : null;
     }
 
-    private String describeComposite(Object value, String path, boolean compared) {
-        if (ArgumentSubstitutes.isLeftOut(value.getClass())) {
-            if (compared && Supertypes.include(value.getClass(), ArgumentSubstitutes.STREAMS)) {
-                skippedTypes.add(value.getClass().getName());
-            }
-            return "?";
-        }
-        if (value instanceof Optional<?> optional) {
-            return describe(optional.orElse(null), path, compared);
-        }
-        if (value instanceof JsonNode tree) {
-            return describeInline(FieldJson.JSON.convertValue(tree, Object.class), compared);
-        }
-        if (value instanceof Set<?> set) {
-            return set.stream().map(element -> describeInline(element, compared)).sorted().toList().toString();
-        }
-        List<String> parts = new ArrayList<>();
-        if (value instanceof Map<?, ?> map) {
-            map.forEach((key, element) -> {
-                String name = describeInline(key, compared);
-                parts.add(name + "=" + describe(element, path + hash(name) + "/", compared));
-            });
-            Collections.sort(parts);
-        } else if (value instanceof Collection<?> || value.getClass().isArray()) {
-            for (Object element : value instanceof Collection<?> all ? all : CollectionUtils.arrayToList(value)) {
-                parts.add(describe(element, path + parts.size() + "/", compared));
-            }
-        } else {
-            return describeObject(value, path, compared);
-        }
-        return parts.toString();
+    private static boolean isScalar(Class<?> type) {
+        return BigDecimal.class.isAssignableFrom(type) || Enum.class.isAssignableFrom(type) || Scalars.of(type) != null
+                || CharSequence.class.isAssignableFrom(type) || Path.class.isAssignableFrom(type)
+                || File.class.isAssignableFrom(type) || Supertypes.isJdk(type) && BeanUtils.isSimpleValueType(type);
     }
 
-    /** Returns a text that includes the fields, for a value that has no stable path. */
-    private String describeInline(Object value, boolean compared) {
-        SortedMap<String, Place> outer = places;
-        places = new TreeMap<>();
+    private static Form compositeForm(Class<?> type) {
+        if (ArgumentSubstitutes.isLeftOut(type)) {
+            return Form.LEFT_OUT;
+        }
+        if (type == Optional.class) {
+            return Form.OPTIONAL;
+        }
+        if (JsonNode.class.isAssignableFrom(type)) {
+            return Form.TREE;
+        }
+        if (Set.class.isAssignableFrom(type)) {
+            return Form.SET;
+        }
+        if (Map.class.isAssignableFrom(type)) {
+            return Form.MAP;
+        }
+        return Collection.class.isAssignableFrom(type) || type.isArray() ? Form.SEQUENCE : Form.OBJECT;
+    }
+
+    private Captured capture(Object value, boolean compared) {
+        if (value == null) {
+            return Captured.NULL;
+        }
+        if (++values > MAX_VALUES || ancestors.size() > FieldJson.MAX_DEPTH) {
+            throw new IllegalArgumentException("the argument is too large or too deep");
+        }
+        Form form = FORMS.get(value.getClass());
+        // A text may be made later only if that cannot fail. Stripping zeros can overflow a negative scale.
+        if (form == Form.IMMUTABLE && !(value instanceof BigDecimal decimal && decimal.scale() < 0)) {
+            return new Captured.Scalar(value);
+        }
+        String scalar = form == Form.IMMUTABLE || form == Form.SCALAR ? scalarText(value) : null;
+        return scalar != null ? new Captured.Scalar(scalar) : captureUnlessCycle(value, form, compared);
+    }
+
+    private Captured captureUnlessCycle(Object value, Form form, boolean compared) {
+        boolean isPlain = form != Form.LAZY && form != Form.SCALAR;
+        Object loaded = isPlain ? value : Objects.requireNonNullElse(LazyValues.loaded(value), value);
+        for (Object ancestor : ancestors) {
+            if (ancestor == loaded) {
+                return Captured.CYCLE;
+            }
+        }
+        ancestors.add(loaded);
         try {
-            return describe(value, "", compared) + comparedText();
+            if (isPlain) {
+                return captureComposite(loaded, form, compared);
+            }
+            return LazyValues.loaded(loaded) == null ? captureSubstitute(loaded, compared)
+                    : captureComposite(loaded, compositeForm(loaded.getClass()), compared);
         } finally {
-            places = outer;
+            ancestors.removeLast();
         }
     }
 
-    private String describeObject(Object value, String path, boolean compared) {
-        DataClass data = dataClassOf(value, json);
-        if (data == null) {
-            return describeSubstitute(value, compared);
+    private Captured captureComposite(Object value, Form form, boolean compared) {
+        return switch (form) {
+            case LEFT_OUT -> {
+                if (compared && Supertypes.include(value.getClass(), ArgumentSubstitutes.STREAMS)) {
+                    skippedTypes.add(value.getClass().getName());
+                }
+                yield Captured.UNKNOWN;
+            }
+            case OPTIONAL -> capture(((Optional<?>) value).orElse(null), compared);
+            case TREE -> captureInline(FieldJson.JSON.convertValue(value, Object.class), compared);
+            case SET -> new Captured.Unordered(
+                    ((Set<?>) value).stream().map(element -> captureInline(element, compared)).toList());
+            case MAP -> captureMap((Map<?, ?>) value, compared);
+            case SEQUENCE -> captureSequence(
+                    value instanceof Collection<?> all ? all : CollectionUtils.arrayToList(value), compared);
+            default -> captureObject(value, compared);
+        };
+    }
+
+    private Captured captureMap(Map<?, ?> map, boolean compared) {
+        List<Captured> keys = new ArrayList<>();
+        List<Captured> elements = new ArrayList<>();
+        map.forEach((key, element) -> {
+            keys.add(captureInline(key, compared));
+            elements.add(capture(element, compared));
+        });
+        return new Captured.Mapping(keys, elements);
+    }
+
+    private Captured captureSequence(Collection<?> all, boolean compared) {
+        List<Captured> elements = new ArrayList<>();
+        for (Object element : all) {
+            elements.add(capture(element, compared));
         }
-        hasTransientValues |= data.hasTransientValue(value);
-        data.members.forEach(member -> addField(value, member, path + member.name().getValue() + "/", compared));
-        return ClassUtils.getUserClass(value).getSimpleName();
+        return new Captured.Sequence(elements);
+    }
+
+    private Captured captureInline(Object value, boolean compared) {
+        return Captured.Inline.of(capture(value, compared));
+    }
+
+    private Captured captureObject(Object owner, boolean compared) {
+        Layout layout = layoutOf(owner);
+        if (layout == null) {
+            return captureSubstitute(owner, compared);
+        }
+        hasTransientValues |= layout.data().hasTransientValue(owner);
+        Place[] places = new Place[layout.fields().length];
+        for (ReadField read : layout.fields()) {
+            Object value = ReflectionUtils.getField(read.field(), owner);
+            boolean counts = compared && read.role() == Role.COMPARED;
+            Captured content = capture(value, counts);
+            Role role = read.role();
+            if (role != Role.PASSAGE) {
+                boolean isSet = value != null && (read.unset() == null || !read.unset().equals(value));
+                hasUncomparedValues |= isSet && !counts;
+                role = isSet && counts ? Role.COMPARED : Role.UNCOMPARED;
+            }
+            places[read.position()] = new Place(read.name(), role, owner, read.field(), value, content);
+        }
+        return new Captured.Fields(layout.className(), places);
+    }
+
+    private Layout layoutOf(Object value) {
+        Optional<Layout> known = layouts.get(value.getClass());
+        if (known == null) {
+            known = Optional.ofNullable(dataClassOf(value, json))
+                    .map(data -> LAYOUTS.get(ClassUtils.getUserClass(value)));
+            layouts.put(value.getClass(), known);
+        }
+        return known.orElse(null);
     }
 
     /** Returns null unless the value is described by its fields. */
@@ -254,24 +344,8 @@ public final class ArgumentSnapshot {
                 || ReflectionUtils.findMethod(type, "equals", Object.class).getDeclaringClass() != Object.class);
     }
 
-    private void addField(Object owner, DataClass.Member member, String path, boolean ownerIsCompared) {
-        Field field = member.field();
-        Object value = ReflectionUtils.getField(field, owner);
-        // Whether an association is loaded differs between attempts.
-        if (isAssociation(field)) {
-            if (hasAnnotation(field, CHILDREN)) {
-                describe(value, path, false);
-            }
-            return;
-        }
-        boolean compared = ownerIsCompared && !member.hidden() && !Modifier.isTransient(field.getModifiers());
-        String text = describe(value, path, compared);
-        hasUncomparedValues |= !compared && !DataClass.isUnset(field, value);
-        places.put(path, new Place(owner, field, value, text, compared && !DataClass.isUnset(field, value)));
-    }
-
-    /** Describes a message by its payload, or an entity that is not loaded by its id. */
-    private String describeSubstitute(Object value, boolean compared) {
+    /** Captures a message by its payload, or an entity that is not loaded by its id. */
+    private Captured captureSubstitute(Object value, boolean compared) {
         boolean needsReading = value instanceof InputStreamSource || value instanceof Collection;
         ArgumentSubstitutes.Substitute substitute =
                 needsReading ? null : ArgumentSubstitutes.substitute(value.getClass(), FieldJson.JSON);
@@ -279,10 +353,10 @@ public final class ArgumentSnapshot {
             if (compared && !isBean(value.getClass())) {
                 skippedTypes.add(value.getClass().getName());
             }
-            return "?";
+            return Captured.UNKNOWN;
         }
         try {
-            return describeInline(substitute.of(value), compared);
+            return captureInline(substitute.of(value), compared);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -295,9 +369,5 @@ public final class ArgumentSnapshot {
             }
         }
         return false;
-    }
-
-    private static String quote(String text) {
-        return text.length() + ":" + text;
     }
 }

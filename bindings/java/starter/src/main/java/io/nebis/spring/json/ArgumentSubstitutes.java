@@ -123,9 +123,15 @@ public final class ArgumentSubstitutes {
     /** Returns the SHA-256 hash of a stream in hex, and closes it. */
     public static String digest(InputStream content) throws IOException {
         try (content) {
-            MessageDigest sha256 = MessageDigest.getInstance("SHA-256");
+            MessageDigest sha256 = sha256();
             content.transferTo(new DigestOutputStream(OutputStream.nullOutputStream(), sha256));
             return HexFormat.of().formatHex(sha256.digest());
+        }
+    }
+
+    static MessageDigest sha256() {
+        try {
+            return MessageDigest.getInstance("SHA-256");
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException(e);
         }

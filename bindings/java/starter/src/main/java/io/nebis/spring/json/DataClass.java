@@ -88,13 +88,17 @@ final class DataClass {
 
     /** Returns whether a field that is not stored has a value. */
     boolean hasTransientValue(Object object) {
-        return transients.stream().anyMatch(field -> !isUnset(field, ReflectionUtils.getField(field, object)));
+        return !transients.isEmpty()
+                && transients.stream().anyMatch(field -> !isUnset(field, ReflectionUtils.getField(field, object)));
     }
 
     /** Returns whether the value is the one that a field has before it is assigned. */
     static boolean isUnset(Field field, Object value) {
-        return value == null
-                || field.getType().isPrimitive() && value.equals(Array.get(Array.newInstance(field.getType(), 1), 0));
+        return value == null || field.getType().isPrimitive() && value.equals(unsetValue(field));
+    }
+
+    static Object unsetValue(Field field) {
+        return field.getType().isPrimitive() ? Array.get(Array.newInstance(field.getType(), 1), 0) : null;
     }
 
     boolean hasElements() {

@@ -31,6 +31,7 @@ import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -46,6 +47,10 @@ final class Scalars {
     /** Parsing a number takes quadratic time. */
     private static final int MAX_DIGITS = 10_000;
     private static final Map<Class<?>, Scalar> ALL = new HashMap<>();
+    private static final Set<Class<?>> IMMUTABLE = Set.of(String.class, Character.class, Boolean.class, Byte.class,
+            Short.class, Integer.class, Long.class, Float.class, Double.class, BigDecimal.class, Instant.class,
+            LocalDate.class, LocalTime.class, LocalDateTime.class, OffsetTime.class, OffsetDateTime.class,
+            ZonedDateTime.class, Duration.class, YearMonth.class, UUID.class, Currency.class);
     private static final ClassValue<Optional<Scalar>> MESSAGES = new ClassValue<>() {
         @Override
         protected Optional<Scalar> computeValue(Class<?> type) {
@@ -109,6 +114,11 @@ final class Scalars {
     static Scalar of(Class<?> type) {
         Scalar known = ALL.get(type);
         return known != null ? known : MESSAGES.get(type).orElse(null);
+    }
+
+    /** Returns true only if a value of exactly this class never changes, and equal values have the same text. */
+    static boolean isImmutable(Class<?> type) {
+        return IMMUTABLE.contains(type);
     }
 
     private static <T> void add(Class<T> type, Function<String, T> parse) {
