@@ -12,6 +12,7 @@ import io.nebis.spring.IdempotentKeyGenerator;
 import io.nebis.spring.caller.CallerScope;
 import io.nebis.spring.caller.Visitor;
 import io.nebis.spring.json.ArgumentSubstitutes;
+import io.nebis.spring.json.FileDigests;
 import io.nebis.spring.json.IgnoredFields;
 import io.nebis.spring.json.Noise;
 import io.nebis.spring.key.ArgumentForm;
@@ -278,7 +279,7 @@ final class RequestBuilder {
         Request afterAdvice;
         AtomicBoolean keyIsHash = new AtomicBoolean(keyIsContent || keyIsAllParameters);
         try {
-            afterAdvice = addContent(request, invocation, keyIsContent);
+            afterAdvice = FileDigests.sharedIn(() -> addContent(request, invocation, keyIsContent));
             if (ownKey != null) {
                 addOwnKey(request, invocation, () -> keyIsHash.set(true));
             }

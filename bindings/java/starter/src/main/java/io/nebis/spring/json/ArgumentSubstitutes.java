@@ -203,7 +203,10 @@ public final class ArgumentSubstitutes {
     }
 
     private static Object part(Method getter, Object value) throws IOException {
-        Object part = ReflectionUtils.invokeMethod(getter, value);
-        return getter.getReturnType() == InputStream.class ? digest((InputStream) part) : part;
+        if (getter.getReturnType() != InputStream.class) {
+            return ReflectionUtils.invokeMethod(getter, value);
+        }
+        String known = FileDigests.known(value);
+        return known != null ? known : digest((InputStream) ReflectionUtils.invokeMethod(getter, value));
     }
 }

@@ -2,7 +2,7 @@
 package io.nebis.spring.web;
 
 import io.nebis.jni.Request;
-import io.nebis.spring.json.ArgumentSubstitutes;
+import io.nebis.spring.json.FileDigests;
 import jakarta.servlet.ReadListener;
 import jakarta.servlet.ServletInputStream;
 import jakarta.servlet.ServletRequestWrapper;
@@ -105,7 +105,7 @@ final class ReceivedRequest {
             for (List<MultipartFile> files : new TreeMap<>(multipart.getMultiFileMap()).values()) {
                 for (MultipartFile file : files) {
                     fields.add(field(file.getName(), file.getOriginalFilename() + "\0" + file.getContentType() + "\0"
-                            + ArgumentSubstitutes.digest(file.getInputStream())));
+                            + FileDigests.read(file)));
                 }
             }
         }

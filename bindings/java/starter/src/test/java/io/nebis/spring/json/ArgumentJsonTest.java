@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import jakarta.jms.JMSException;
 import jakarta.jms.Message;
 import java.io.IOException;
+import java.io.InputStream;
 import java.math.BigDecimal;
 import java.time.Clock;
 import java.time.Instant;
@@ -15,6 +16,7 @@ import java.util.EventObject;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.activemq.command.ActiveMQBytesMessage;
 import org.apache.activemq.command.ActiveMQMapMessage;
 import org.apache.activemq.command.ActiveMQTextMessage;
@@ -22,6 +24,7 @@ import org.apache.rocketmq.common.message.MessageExt;
 import org.junit.jupiter.api.Test;
 import org.springframework.context.ApplicationEvent;
 import org.springframework.context.PayloadApplicationEvent;
+import org.springframework.mock.web.MockMultipartFile;
 import org.springframework.stereotype.Service;
 
 @SuppressWarnings("serial")
@@ -95,6 +98,26 @@ class ArgumentJsonTest {
         ActiveMQBytesMessage bytes = (ActiveMQBytesMessage) jms(7, 1).get(0);
         digest(bytes);
         assertThat(bytes.readInt()).isEqualTo(7);
+    }
+
+    @Test
+    void anUploadThatHasBeenHashedIsNotReadAgain() throws IOException {
+        AtomicInteger reads = new AtomicInteger();
+        MockMultipartFile file = new MockMultipartFile("file", new byte[] {1}) {
+            @Override
+            public InputStream getInputStream() throws IOException {
+                reads.incrementAndGet();
+                return super.getInputStream();
+            }
+        };
+        List<Object> files = List.of(file, new MockMultipartFile("file", new byte[] {2}));
+        String shared = FileDigests.sharedIn(() -> {
+            FileDigests.read(file);
+            return digest(files);
+        });
+        assertThat(reads).hasValue(1);
+        assertThat(shared).isEqualTo(digest(files));
+        assertThat(reads).hasValue(2);
     }
 
     private static List<Message> jms(int body, int delivery) throws JMSException {
