@@ -116,7 +116,7 @@ Result<KeyExplainer> KeyExplainer::make(const Configuration& configuration, cons
                                         const Policy& policy) {
     const auto tokens = runtime::token_service(configuration.settings());
     if (!tokens) return tokens.error();
-    const auto loaded = runtime::load_extensions(configuration.settings(), drivers);
+    const auto loaded = runtime::load_extensions(configuration, drivers);
     if (!loaded) return loaded.error();
     auto settings = runtime::check_operation(configuration.settings(), policy, *loaded, *tokens);
     if (!settings) return std::move(settings).error();

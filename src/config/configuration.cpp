@@ -65,9 +65,11 @@ bool Configuration::has(std::string_view path) const { return settings_->where.c
 
 bool Configuration::has_section(std::string_view path) const {
     const std::string below = std::string(path) + ".";
-    const auto starts_below = [&](const auto& entry) { return entry.first.starts_with(below); };
-    return std::ranges::any_of(settings_->where, starts_below) ||
-           std::ranges::any_of(settings_->adapter_names, starts_below);
+    const auto has_key_below = [&](const auto& by_path) {
+        const auto next = by_path.lower_bound(below);
+        return next != by_path.end() && next->first.starts_with(below);
+    };
+    return has_key_below(settings_->where) || has_key_below(settings_->adapter_names);
 }
 
 std::string Configuration::text(std::string_view path) const {

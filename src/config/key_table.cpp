@@ -38,9 +38,11 @@ const Row* find_row(std::string_view path) {
 std::string setting_text(const Settings& settings, std::string_view path) {
     const Row* row = find_row(path);
     if (!row || row->kind == Kind::secret || path.find('<') != std::string_view::npos) return {};
-    Settings copy = settings;  // the rows' accessors need a mutable object
+    // An accessor takes a mutable object, but changes it only to add the entry for a `<name>`.
+    auto& unchanged = const_cast<Settings&>(settings);
     std::string out;
-    for (const auto& item : value_of(*row, {copy, copy.defaults, {}}).items) out += (out.empty() ? "" : ", ") + item;
+    for (const auto& item : value_of(*row, {unchanged, unchanged.defaults, {}}).items)
+        out += (out.empty() ? "" : ", ") + item;
     return out;
 }
 

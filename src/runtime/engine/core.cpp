@@ -61,7 +61,7 @@ Result<std::shared_ptr<Core>> Core::make(Engine::Parts parts) {
 
 Result<std::shared_ptr<Core>> Core::make(Engine::Parts parts, config::Settings settings) {
     std::shared_ptr<Core> core(new Core);
-    auto drivers = load_extensions(settings, parts.drivers);
+    auto drivers = load_extensions(Configuration(std::make_shared<const config::Settings>(settings)), parts.drivers);
     if (!drivers) return std::move(drivers).error();
     parts.drivers = *std::move(drivers);
     core->parts_ = std::move(parts);

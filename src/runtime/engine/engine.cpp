@@ -68,7 +68,7 @@ Result<std::vector<Operation>> Engine::reload(const Configuration& configuration
 Result<void> Configuration::check(const Policy& policy, const Drivers& drivers) const {
     auto tokens = runtime::token_service(settings());
     if (!tokens) return std::move(tokens).error();
-    const auto loaded = runtime::load_extensions(settings(), drivers);
+    const auto loaded = runtime::load_extensions(*this, drivers);
     if (!loaded) return loaded.error();
     auto checked = runtime::check_operation(settings(), policy, *loaded, *std::move(tokens));
     if (!checked) return std::move(checked).error();

@@ -60,11 +60,9 @@ private:
 
 }  // namespace
 
-Result<Drivers> load_extensions(const config::Settings& all, const Drivers& drivers) {
+Result<Drivers> load_extensions(const Configuration& configuration, const Drivers& drivers) {
     Drivers loaded = drivers;
     loaded.loaders.clear();
-    if (drivers.loaders.empty()) return loaded;
-    const Configuration configuration(std::make_shared<const config::Settings>(all));
     for (const auto& load : drivers.loaders)
         if (auto done = load(configuration, loaded); !done) return std::move(done).error();
     return loaded;

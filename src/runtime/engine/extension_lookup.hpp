@@ -2,14 +2,15 @@
 #pragma once
 
 #include "config/settings.hpp"
+#include "nebis/configuration.hpp"
 #include "nebis/extend.hpp"
 
 #include <memory>
 
 namespace nebis::runtime {
 
-/// Returns `drivers` with the extensions that their loaders add for these settings.
-Result<Drivers> load_extensions(const config::Settings& all, const Drivers& drivers);
+/// Returns `drivers` with the extensions that their loaders add for this configuration.
+Result<Drivers> load_extensions(const Configuration& configuration, const Drivers& drivers);
 
 /// Resolves the extension names in an operation's settings among the objects that the program registered. An object
 /// given in code is kept. **Errors**: `misconfigured`, with one line and source location for each unknown name.
