@@ -78,14 +78,16 @@ private:
 
 }  // namespace
 
-bool NoiseWatch::due(std::chrono::steady_clock::time_point now) noexcept {
+bool NoiseWatch::due(std::chrono::steady_clock::time_point now, std::size_t body_bytes) noexcept {
     const std::int64_t second = std::chrono::duration_cast<std::chrono::seconds>(now.time_since_epoch()).count();
     if (second_.load(std::memory_order_relaxed) != second) {
         second_.store(second, std::memory_order_relaxed);
         examined_.store(0, std::memory_order_relaxed);
     }
+    const auto weight =
+        static_cast<std::uint32_t>(std::min<std::size_t>(1 + body_bytes / bytes_per_request, requests_per_second));
     return examined_.load(std::memory_order_relaxed) < requests_per_second &&
-           examined_.fetch_add(1, std::memory_order_relaxed) < requests_per_second;
+           examined_.fetch_add(weight, std::memory_order_relaxed) < requests_per_second;
 }
 
 std::vector<std::string> NoiseWatch::examine(const Request& request, Body& body, const NoiseFilter& noise,

@@ -23,8 +23,8 @@ namespace nebis::identify {
 /// **Threads**: safe.
 class NoiseWatch {
 public:
-    /// True if this request should be examined.
-    bool due(std::chrono::steady_clock::time_point now) noexcept;
+    /// True if this request should be examined. One with a large body counts as several.
+    bool due(std::chrono::steady_clock::time_point now, std::size_t body_bytes) noexcept;
 
     /// The `noise` pointers of the fields in which this request differs from a recent, otherwise equal one. Each field
     /// is reported once. `sender` separates requests that can never be retries of each other.
@@ -33,6 +33,7 @@ public:
 
 private:
     static constexpr std::uint32_t requests_per_second = 200;
+    static constexpr std::size_t bytes_per_request = 16 * 1024;
     static constexpr std::size_t max_fields = 4;  ///< of one request
     static constexpr std::size_t max_reports = 32;
 

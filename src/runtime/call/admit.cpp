@@ -167,7 +167,7 @@ Admission admit(EngineContext& engine, OperationState& operation, const Request&
     }
     admission.identity = *std::move(identity);
     if (!admission.identity.keyed) return admission;
-    if (operation.noise_watch.due(admission.at))
+    if (operation.noise_watch.due(admission.at, request.body.size()))
         for (const std::string& pointer : identification.look_for_noise(operation.noise_watch, admission.identity))
             log_suspected_noise(engine, operation, pointer);
     if (cached.result)

@@ -80,6 +80,19 @@ TEST(DefaultNoise, a_field_that_looks_like_noise_is_reported_once) {
     EXPECT_THAT(report(signed_with("k2", "signature=3")), ElementsAre("/signature"));
 }
 
+TEST(DefaultNoise, fewer_large_requests_than_small_ones_are_examined_in_a_second) {
+    identify::NoiseWatch watch;
+    const auto examined = [&](int second, std::size_t body_bytes) {
+        const std::chrono::steady_clock::time_point now{std::chrono::seconds(second)};
+        int count = 0;
+        for (int i = 0; i < 1000; ++i) count += watch.due(now, body_bytes) ? 1 : 0;
+        return count;
+    };
+    EXPECT_EQ(examined(1, 1 << 20), 4);
+    EXPECT_EQ(examined(2, 64 << 20), 1);
+    EXPECT_EQ(examined(3, 10'000), 200);
+}
+
 struct Upload {
     std::string boundary = "------------------------d74496d66958873e";
     std::string field = "1";
