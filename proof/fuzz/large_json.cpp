@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Large JSON is read in place. Blanks that make a body large must change neither its hash nor its values.
+// Large JSON is packed. Blanks that make a body large must change neither its hash nor its values.
 #include "claim.hpp"
 #include "identify/body/canonical.hpp"
 #include "identify/body/json_tape.hpp"

@@ -5,21 +5,24 @@
 #include "base/big_endian.hpp"
 #include "base/digest.hpp"
 #include "base/per_thread.hpp"
-#include "identify/body/json_text.hpp"
+#include "identify/body/packed_json.hpp"
 #include "identify/request_forms.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cstring>
+#include <memory>
 #include <string>
 #include <vector>
 
 namespace nebis::identify {
 namespace {
 
-/// One member of the object being written, with the first eight bytes of its name as a number that sorts like them.
+/// One member of the object being written, with the first bytes of its name as a number that sorts like them.
+template <class Prefix>
 struct Member {
-    std::uint64_t prefix = 0;
-    std::uint32_t index = 0;
+    Prefix prefix;
+    std::uint32_t position;
 };
 
 constexpr std::size_t max_kept_members = 64 * 1024;
@@ -28,7 +31,7 @@ constexpr std::size_t max_kept_members = 64 * 1024;
 struct Scratch {
     std::vector<std::string_view> pieces;  ///< of the query
     std::vector<const Header*> headers;
-    std::vector<Member> members;
+    std::vector<Member<std::uint64_t>> members;
     std::string number;
 };
 
@@ -193,47 +196,93 @@ std::uint64_t prefix_of(std::string_view name) noexcept {
     return prefix;
 }
 
-/// Writes a tape in canonical order.
+/// A value, and the range of positions at which its elements or members are.
+struct BodyValue {
+    JsonKind kind;
+    std::string_view text;
+    std::uint32_t first;
+    std::uint32_t end;  ///< also the position of the value's next sibling
+};
+
+/// Reads the nodes of a tape. A position is an index.
+struct NodeReader {
+    using Prefix = std::uint64_t;
+    const JsonNode* nodes;
+
+    BodyValue element(std::uint32_t at) const noexcept {
+        return {nodes[at].kind, nodes[at].text_view(), at + 1, nodes[at].end};
+    }
+    BodyValue member(std::uint32_t at) const noexcept { return element(at); }
+    std::string_view name(std::uint32_t at) const noexcept { return nodes[at].name_view(); }
+};
+
+/// Reads packed items. A position is an offset.
+struct PackedReader {
+    using Prefix = std::uint32_t;  ///< a large object must not take much more memory than its text
+    const char* items;
+
+    BodyValue element(std::uint32_t at) const noexcept { return value_at(items + at); }
+    BodyValue member(std::uint32_t at) const noexcept { return value_at(PackedItem::at(items + at).end()); }
+    std::string_view name(std::uint32_t at) const noexcept { return PackedItem::at(items + at).content; }
+
+    BodyValue value_at(const char* header) const noexcept {
+        const PackedItem item = PackedItem::at(header);
+        return {item.kind, item.content, static_cast<std::uint32_t>(item.content.data() - items),
+                static_cast<std::uint32_t>(item.end() - items)};
+    }
+};
+
+enum class BodyFault : std::uint8_t { none, repeated_member, bad_number };
+
+struct BodyRules {
+    const NoiseFilter& noise;
+    const HashLimits& limits;
+    /// A function call's arguments that are null are left out, so that a function can gain an optional parameter.
+    bool skips_null_arguments = false;
+};
+
+struct WrittenBody {
+    BodyFault fault = BodyFault::none;
+    std::size_t values = 0;
+    bool skipped_null_argument = false;
+};
+
+/// Writes a value in canonical order.
+template <class Reader>
 class BodyWriter {
 public:
-    enum class Fault : std::uint8_t { none, repeated_member, bad_number };
+    using Prefix = Reader::Prefix;
+    using Slot = Member<Prefix>;
 
-    BodyWriter(Sink& sink, const JsonTape& tape, const NoiseFilter& noise, const HashLimits& limits, bool repeats)
+    /// `slots` has room for the tape's `most_nested_members`.
+    BodyWriter(Sink& sink, Reader reader, const BodyRules& rules, bool repeats, Slot* slots)
         : sink_(sink),
-          tape_(tape.nodes().data()),
-          noise_(noise),
-          limits_(limits),
+          reader_(reader),
+          noise_(rules.noise),
+          limits_(rules.limits),
           repeats_(repeats),
-          folded_(tape.folded()) {
-        auto& members = tape.nodes().size() > max_kept_members ? own_members_ : PerThread<Scratch>::get().members;
-        if (members.size() < tape.nodes().size()) members.resize(tape.nodes().size());
-        free_ = members.data();
-    }
+          skips_null_arguments_(rules.skips_null_arguments),
+          free_(slots) {}
 
-    Fault write(std::uint32_t index, NoiseFilter::Candidates candidates, std::size_t depth) {
-        const JsonNode& node = tape_[index];
-        if (!folded_ || (node.kind != JsonKind::array && node.kind != JsonKind::object))
-            return value(index, candidates, depth);
-        JsonTape scratch;
-        return folded_value(node.text_view(), candidates, depth, scratch);
+    WrittenBody write(const BodyValue& root, NoiseFilter::Candidates candidates, std::size_t depth) {
+        const Fault fault = value(root, candidates, depth);
+        return {fault, values_, skipped_null_argument_};
     }
-    /// A function call's arguments that are null are left out, so that a function can gain an optional parameter.
-    void skip_null_arguments() noexcept { skips_null_arguments_ = true; }
-    bool skipped_null_argument() const noexcept { return skipped_null_argument_; }
-    std::size_t values() const noexcept { return values_; }
 
 private:
-    [[gnu::always_inline]] Fault value(std::uint32_t index, NoiseFilter::Candidates candidates, std::size_t depth) {
-        const JsonNode& node = tape_[index];
-        switch (node.kind) {
+    using Fault = BodyFault;
+    static constexpr std::ptrdiff_t few = 24;  ///< insertion sort is used up to this many members
+
+    [[gnu::always_inline]] Fault value(const BodyValue& one, NoiseFilter::Candidates candidates, std::size_t depth) {
+        switch (one.kind) {
             case JsonKind::null: sink_.byte('0'); return Fault::none;
-            case JsonKind::boolean: sink_.byte(node.text[0]); break;  // t or f
-            case JsonKind::string: sink_.tagged('s', node.text_view()); break;
+            case JsonKind::boolean: sink_.byte(one.text[0]); break;  // t or f
+            case JsonKind::string: sink_.tagged('s', one.text); break;
             case JsonKind::number:
-                if (!number(node.text_view())) return Fault::bad_number;
+                if (!number(one.text)) return Fault::bad_number;
                 break;
-            case JsonKind::array: return array(index, candidates, depth);
-            case JsonKind::object: return object(index, candidates, depth);
+            case JsonKind::array: return array(one.first, one.end, candidates, depth);
+            case JsonKind::object: return object(one.first, one.end, candidates, depth);
         }
         ++values_;
         return Fault::none;
@@ -255,130 +304,138 @@ private:
     }
 
     // `array` and `object` are not inlined. Otherwise every scalar would save and restore the registers that they need.
-    [[gnu::noinline]] Fault array(std::uint32_t index, NoiseFilter::Candidates candidates, std::size_t depth) {
+    [[gnu::noinline]] Fault array(std::uint32_t at, std::uint32_t end, NoiseFilter::Candidates candidates,
+                                  std::size_t depth) {
         sink_.byte('[');
-        std::size_t position = 0;
-        for (std::uint32_t i = index + 1; i < tape_[index].end; i = tape_[i].end, ++position) {
-            const auto step = noise_.element(candidates, depth, position);
+        for (std::size_t index = 0; at < end; ++index) {
+            const auto step = noise_.element(candidates, depth, index);
+            const BodyValue element = reader_.element(at);
+            at = element.end;
             if (step.noise) continue;
-            if (const Fault fault = value(i, step.inside, depth + 1); fault != Fault::none) return fault;
+            if (const Fault fault = value(element, step.inside, depth + 1); fault != Fault::none) return fault;
         }
         sink_.byte(']');
         return Fault::none;
     }
 
-    [[gnu::noinline]] Fault object(std::uint32_t index, NoiseFilter::Candidates candidates, std::size_t depth) {
-        Member* const first = free_;
-        Member* const last = free_ = sort_members(index, first);
+    [[gnu::noinline]] Fault object(std::uint32_t at, std::uint32_t end, NoiseFilter::Candidates candidates,
+                                   std::size_t depth) {
+        Slot* const first = free_;
+        Slot* const last = free_ = sort_members(at, end, first);
         sink_.byte('{');
-        for (const Member* member = first; member != last; ++member) {
+        for (const Slot* member = first; member != last; ++member) {
             if (member != first && order(member[-1], *member) == 0 && !repeats_) return Fault::repeated_member;
-            const std::string_view name = tape_[member->index].name_view();
+            const std::string_view name = reader_.name(member->position);
             const auto step = noise_.member(candidates, depth, name);
             if (step.noise) continue;
-            if (skips_null_arguments_ && depth == 0 && tape_[member->index].kind == JsonKind::null) {
+            if (skips_null_arguments_ && depth == 0 && reader_.member(member->position).kind == JsonKind::null) {
                 skipped_null_argument_ = true;
                 continue;
             }
             sink_.tagged('m', name);
-            if (const Fault fault = value(member->index, step.inside, depth + 1); fault != Fault::none) return fault;
+            const Fault fault = value(reader_.member(member->position), step.inside, depth + 1);
+            if (fault != Fault::none) return fault;
         }
         sink_.byte('}');
         free_ = first;
         return Fault::none;
     }
 
-    // The next three write the same bytes as `value`, `array` and `object`, from JSON text.
-    Fault folded_value(std::string_view text, NoiseFilter::Candidates candidates, std::size_t depth,
-                       JsonTape& scratch) {
-        switch (kind_of_json(text)) {
-            case JsonKind::null: sink_.byte('0'); return Fault::none;
-            case JsonKind::boolean: sink_.byte(text.front()); break;
-            case JsonKind::string: sink_.tagged('s', unescape_json(text, scratch)); break;
-            case JsonKind::number:
-                if (!number(text)) return Fault::bad_number;
-                break;
-            case JsonKind::array: return folded_array(text, candidates, depth, scratch);
-            case JsonKind::object: return folded_object(text, candidates, depth, scratch);
-        }
-        ++values_;
-        return Fault::none;
-    }
-
-    Fault folded_array(std::string_view text, NoiseFilter::Candidates candidates, std::size_t depth,
-                       JsonTape& scratch) {
-        sink_.byte('[');
-        JsonCursor cursor(text.substr(1));
-        std::size_t position = 0;
-        for (auto element = cursor.next(); !element.empty(); element = cursor.next(), ++position) {
-            const auto step = noise_.element(candidates, depth, position);
-            if (step.noise) continue;
-            if (const Fault fault = folded_value(element, step.inside, depth + 1, scratch); fault != Fault::none)
-                return fault;
-        }
-        sink_.byte(']');
-        return Fault::none;
-    }
-
-    Fault folded_object(std::string_view text, NoiseFilter::Candidates candidates, std::size_t depth,
-                        JsonTape& scratch) {
-        const SortedMembers members(text, scratch);
-        sink_.byte('{');
-        for (std::size_t i = 0; i < members.size(); ++i) {
-            const std::string_view name = members.name(i);
-            if (i > 0 && name == members.name(i - 1) && !repeats_) return Fault::repeated_member;
-            const auto step = noise_.member(candidates, depth, name);
-            if (step.noise) continue;
-            sink_.tagged('m', name);
-            const Fault fault = folded_value(members.value(i), step.inside, depth + 1, scratch);
-            if (fault != Fault::none) return fault;
-        }
-        sink_.byte('}');
-        return Fault::none;
-    }
-
     /// Writes the members to `first`, sorted stably by name, and returns the end of the range.
-    Member* sort_members(std::uint32_t object, Member* const first) const {
-        constexpr std::ptrdiff_t few = 24;  // insertion sort is used up to this many members
-        Member* last = first;
-        for (std::uint32_t i = object + 1, end = tape_[object].end; i < end; i = tape_[i].end, ++last) {
-            const Member member{prefix_of(tape_[i].name_view()), i};
-            Member* at = last;
-            if (last - first < few)
-                for (; at != first && order(member, at[-1]) < 0; --at) *at = at[-1];
-            *at = member;
+    Slot* sort_members(std::uint32_t at, std::uint32_t end, Slot* const first) const {
+        Slot* last = first;
+        for (; at < end && last - first < few; at = reader_.member(at).end, ++last) {
+            const Slot member{prefix(reader_.name(at)), at};
+            Slot* place = last;
+            for (; place != first && order(member, place[-1]) < 0; --place) *place = place[-1];
+            *place = member;
         }
-        if (last - first > few) {
-            std::sort(first, last, [this](const Member& a, const Member& b) {
-                const int by_name = order(a, b);
-                return by_name != 0 ? by_name < 0 : a.index < b.index;
-            });
+        if (at >= end) return last;
+        last = append_members(at, end, last);
+        sort_many(first, last, 0);
+        return last;
+    }
+
+    /// A slot is larger than the text of a member with a tiny name. Writing ends at the second use of a name, so
+    /// further uses of such a name get none.
+    [[gnu::noinline]] Slot* append_members(std::uint32_t at, std::uint32_t end, Slot* last) const {
+        std::array<std::uint8_t, 257> uses{};
+        for (; at < end; at = reader_.member(at).end) {
+            const std::string_view name = reader_.name(at);
+            if (name.size() < 2 && !repeats_) {
+                std::uint8_t& count = uses[name.empty() ? 256 : static_cast<unsigned char>(name.front())];
+                if (count == 2) continue;
+                ++count;
+            }
+            *last++ = {prefix(name), at};
         }
         return last;
     }
 
-    int order(const Member& a, const Member& b) const noexcept {
+    /// Sorts members whose prefixes start at `offset` in their names. Comparing names would miss the cache, so those
+    /// with equal prefixes get the next bytes of their names as new ones.
+    void sort_many(Slot* first, Slot* const last, std::size_t offset) const {
+        constexpr std::size_t max_offset = 32;
+        std::sort(first, last, [](const Slot& a, const Slot& b) { return a.prefix < b.prefix; });
+        offset += sizeof(Prefix);
+        for (Slot* end = first; first != last; first = end) {
+            while (end != last && end->prefix == first->prefix) ++end;
+            if (end - first > few && offset < max_offset) {
+                for (Slot* member = first; member != end; ++member) {
+                    const std::string_view name = reader_.name(member->position);
+                    member->prefix = prefix(name.substr(std::min(offset, name.size())));
+                }
+                sort_many(first, end, offset);
+            } else if (end - first > 1) {
+                std::sort(first, end, [this](const Slot& a, const Slot& b) {
+                    const int by_name = order(a, b);
+                    return by_name != 0 ? by_name < 0 : a.position < b.position;
+                });
+            }
+        }
+    }
+
+    static Prefix prefix(std::string_view name) noexcept {
+        return static_cast<Prefix>(prefix_of(name) >> 8 * (sizeof(std::uint64_t) - sizeof(Prefix)));
+    }
+
+    int order(const Slot& a, const Slot& b) const noexcept {
         if (a.prefix != b.prefix) [[likely]]
             return a.prefix < b.prefix ? -1 : 1;
-        return tape_[a.index].name_view().compare(tape_[b.index].name_view());
+        return reader_.name(a.position).compare(reader_.name(b.position));
     }
 
     Sink& sink_;
-    const JsonNode* const tape_;
+    const Reader reader_;
     const NoiseFilter& noise_;
     const HashLimits& limits_;
     bool repeats_;
-    bool folded_;
-    std::vector<Member> own_members_;  ///< for a tape that is too large for the thread's buffer
-    bool skips_null_arguments_ = false;
+    bool skips_null_arguments_;
     bool skipped_null_argument_ = false;
     std::size_t values_ = 0;
-    Member* free_;  ///< the first slot after the members of the open objects; there is one slot for every node
+    Slot* free_;  ///< the first slot after the members of the open objects
     std::string& number_ = PerThread<Scratch>::get().number;
 };
 
-Error fault_text(BodyWriter::Fault fault, const HashLimits& limits) {
-    if (fault == BodyWriter::Fault::repeated_member) {
+WrittenBody write_body(Sink& sink, const Subtree& root, const BodyRules& rules) {
+    const JsonTape& tape = *root.tape;
+    const std::size_t slots = tape.most_nested_members();
+    if (tape.folded()) {
+        const JsonNode& node = tape[root.index];
+        const auto members = std::make_unique_for_overwrite<Member<PackedReader::Prefix>[]>(slots);
+        return BodyWriter(sink, PackedReader{node.text}, rules, root.may_repeat, members.get())
+            .write({node.kind, node.text_view(), 0, node.text_size}, root.candidates, root.depth);
+    }
+    std::vector<Member<NodeReader::Prefix>> own;  // for a tape that is too large for the thread's buffer
+    auto& members = slots > max_kept_members ? own : PerThread<Scratch>::get().members;
+    if (members.size() < slots) members.resize(slots);
+    const NodeReader reader{tape.nodes().data()};
+    return BodyWriter(sink, reader, rules, root.may_repeat, members.data())
+        .write(reader.element(root.index), root.candidates, root.depth);
+}
+
+Error fault_text(BodyFault fault, const HashLimits& limits) {
+    if (fault == BodyFault::repeated_member) {
         return Error(ErrorKind::rejected_input, "an object in the body has a duplicate member")
             .with_code("body-invalid");
     }
@@ -411,7 +468,7 @@ bool repeats_a_member(std::string_view json, const HashLimits& limits) {
     if (!tape->parse_or_fold_json(json, limits, JsonTape::Strings::bytes)) return false;
     Sink unused;
     const NoiseFilter no_noise;
-    return BodyWriter(unused, *tape, no_noise, limits, false).write(0, 0, 0) == BodyWriter::Fault::repeated_member;
+    return write_body(unused, {&*tape}, {no_noise, limits}).fault == BodyFault::repeated_member;
 }
 
 /// Hashes one request under one scheme.
@@ -432,7 +489,7 @@ public:
         if (kind == BodyKind::empty || kind == BodyKind::raw) return of_bytes(kind);
         if (const auto document = body_.document()) return of_document(**document);
         if (kind == BodyKind::json && repeats_a_member(body_.bytes(), limits_))
-            return fault_text(BodyWriter::Fault::repeated_member, limits_);
+            return fault_text(BodyFault::repeated_member, limits_);
         return of_bytes(BodyKind::raw);
     }
 
@@ -473,13 +530,12 @@ private:
         if (body_.kind() == BodyKind::multipart) {
             result.parameters += write_parts(sink, body_.parts(), noise_);
         } else {
-            BodyWriter writer(sink, tape, noise_, limits_, body_.kind() == BodyKind::form);
-            if (current() && request_.arguments) writer.skip_null_arguments();
-            const auto fault = writer.write(0, noise_.root(), 0);
-            if (fault == BodyWriter::Fault::bad_number) return of_bytes(BodyKind::raw);
-            if (fault != BodyWriter::Fault::none) return fault_text(fault, limits_);
-            result.parameters += writer.values();
-            if (writer.skipped_null_argument()) result.same_as_scheme_2 = false;
+            const WrittenBody written = write_body(sink, {&tape, 0, noise_.root(), 0, body_.kind() == BodyKind::form},
+                                                   {noise_, limits_, current() && request_.arguments});
+            if (written.fault == BodyFault::bad_number) return of_bytes(BodyKind::raw);
+            if (written.fault != BodyFault::none) return fault_text(written.fault, limits_);
+            result.parameters += written.values;
+            if (written.skipped_null_argument) result.same_as_scheme_2 = false;
         }
         result.hash.digest = sink.finish();
         return result;
@@ -515,10 +571,9 @@ Result<base::Digest> subtree_digest(const Subtree& value, const NoiseFilter& noi
                                     const HashOptions& options) {
     Sink sink;
     sink.byte(static_cast<char>(options.digest_like_scheme_2 ? previous_scheme : current_scheme));
-    BodyWriter writer(sink, *value.tape, noise, limits, value.may_repeat);
-    const auto fault = writer.write(value.index, value.candidates, value.depth);
-    if (fault != BodyWriter::Fault::none) return fault_text(fault, limits);
-    if (writer.values() == 0)
+    const WrittenBody written = write_body(sink, value, {noise, limits});
+    if (written.fault != BodyFault::none) return fault_text(written.fault, limits);
+    if (written.values == 0)
         return Error(ErrorKind::rejected_input, "the object used as the key contains no value")
             .with_code("key-missing");
     return sink.finish();

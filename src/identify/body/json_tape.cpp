@@ -4,7 +4,6 @@
 #include "base/ascii.hpp"
 #include "base/per_thread.hpp"
 #include "base/utf8.hpp"
-#include "identify/body/json_text.hpp"
 
 #include <boost/json/basic_parser_impl.hpp>
 
@@ -13,6 +12,7 @@
 #include <functional>
 #include <limits>
 #include <stdexcept>
+#include <utility>
 
 namespace nebis::identify {
 
@@ -26,12 +26,17 @@ struct TapeWriter {
     using View = boost::json::string_view;
     using Code = boost::system::error_code;
 
+    struct Open {
+        std::uint32_t start = 0;                ///< the index of its node, or the offset of its packed item
+        std::uint32_t most_nested_members = 0;  ///< of the values that it has so far
+    };
+
     JsonTape* tape = nullptr;
     std::string_view body;
     std::size_t max_depth = 0;
-    std::vector<std::uint32_t> open;  ///< arrays and objects not yet closed
-    std::string_view name;            ///< of the member whose value comes next
-    std::size_t part_start = 0;       ///< arena offset of the text that is arriving in parts
+    std::vector<Open> open;      ///< arrays and objects not yet closed
+    std::string_view name;       ///< of the member whose value comes next
+    std::size_t part_start = 0;  ///< offset of the text that is arriving in parts
     bool in_parts = false;
 
     void start(JsonTape& target, std::string_view text, std::size_t depth) {
@@ -46,23 +51,26 @@ struct TapeWriter {
     bool on_document_begin(Code&) { return true; }
     bool on_document_end(Code&) { return true; }
     bool on_object_begin(Code& code) { return open_node(JsonKind::object, code); }
-    bool on_object_end(std::size_t, Code&) { return close_node(); }
+    bool on_object_end(std::size_t members, Code&) { return close_node(JsonKind::object, members); }
     bool on_array_begin(Code& code) { return open_node(JsonKind::array, code); }
-    bool on_array_end(std::size_t, Code&) { return close_node(); }
+    bool on_array_end(std::size_t, Code&) { return close_node(JsonKind::array, 0); }
 
     bool on_key_part(View text, std::size_t, Code&) { return part(text); }
     bool on_key(View text, std::size_t, Code&) {
-        name = whole(text);
+        if (tape->folded_)
+            pack(JsonKind::string, text);
+        else
+            name = whole(text);
         return true;
     }
     bool on_string_part(View text, std::size_t, Code&) { return part(text); }
-    bool on_string(View text, std::size_t, Code&) { return add(JsonKind::string, whole(text)); }
+    bool on_string(View text, std::size_t, Code&) { return add_last_part(JsonKind::string, text); }
     bool on_number_part(View text, Code&) { return part(text); }
-    bool on_int64(std::int64_t, View text, Code&) { return add(JsonKind::number, whole(text)); }
-    bool on_uint64(std::uint64_t, View text, Code&) { return add(JsonKind::number, whole(text)); }
+    bool on_int64(std::int64_t, View text, Code&) { return add_last_part(JsonKind::number, text); }
+    bool on_uint64(std::uint64_t, View text, Code&) { return add_last_part(JsonKind::number, text); }
     bool on_double(double, View text, Code& code) {
-        const std::string_view number = whole(text);
-        if (!exponent_overflows(number)) return add(JsonKind::number, number);
+        const std::string_view number = tape->folded_ ? pack(JsonKind::number, text) : whole(text);
+        if (!exponent_overflows(number)) return tape->folded_ || add(JsonKind::number, number);
         code = boost::json::error::exponent_overflow;
         return false;
     }
@@ -71,16 +79,19 @@ struct TapeWriter {
     bool on_comment_part(View, Code&) { return true; }
     bool on_comment(View, Code&) { return true; }
 
+private:
     bool add(JsonKind kind, std::string_view text) {
-        if (tape->folded_) [[unlikely]]
-            tape->arena_.clear();
+        if (tape->folded_)
+            tape->packed_.add(kind, text);
         else
-            tape->add(kind, name, text);
-        name = {};
+            tape->add(kind, std::exchange(name, {}), text);
         return true;
     }
-
-private:
+    bool add_last_part(JsonKind kind, View text) {
+        if (!tape->folded_) return add(kind, whole(text));
+        pack(kind, text);
+        return true;
+    }
     /// Boost 1.81 refuses such a number and later versions accept it. Every build must treat a body alike.
     static bool exponent_overflows(std::string_view number) noexcept {
         const std::size_t letter = number.find_first_of("eE");
@@ -94,15 +105,41 @@ private:
             code = boost::json::error::too_deep;
             return false;
         }
-        open.push_back(static_cast<std::uint32_t>(tape->nodes_.size()));
+        if (tape->folded_) {
+            open.push_back({tape->packed_.open()});
+            return true;
+        }
+        open.push_back({static_cast<std::uint32_t>(tape->nodes_.size())});
         return add(kind, {});
     }
-    bool close_node() {
-        if (!tape->folded_) tape->nodes_[open.back()].end = static_cast<std::uint32_t>(tape->nodes_.size());
+    bool close_node(JsonKind kind, std::size_t members) {
+        const Open closed = open.back();
         open.pop_back();
+        if (!tape->folded_) {
+            tape->close_object(closed.start);
+            return true;
+        }
+        tape->packed_.close(closed.start, kind);
+        std::uint32_t& most = open.empty() ? tape->most_nested_members_ : open.back().most_nested_members;
+        most = std::max(most, closed.most_nested_members + static_cast<std::uint32_t>(members));
         return true;
     }
+    /// Packs a text whose last part this is, and returns all of it.
+    std::string_view pack(JsonKind kind, View text) {
+        const std::string_view last(text.data(), text.size());
+        if (!std::exchange(in_parts, false)) {
+            tape->packed_.add(kind, last);
+            return last;
+        }
+        tape->packed_.append(last);
+        return tape->packed_.close(static_cast<std::uint32_t>(part_start), kind);
+    }
     bool part(View text) {
+        if (tape->folded_) {
+            if (!std::exchange(in_parts, true)) part_start = tape->packed_.open();
+            tape->packed_.append({text.data(), text.size()});
+            return true;
+        }
         auto& arena = tape->arena_;
         // Unescaping never makes text longer, so the arena never has to grow and earlier views stay valid.
         if (arena.capacity() < body.size()) arena.reserve(body.size());
@@ -137,7 +174,7 @@ Error repeated_key_field() { return invalid_body("a field that the key rule uses
 /// `HashLimits::max_depth`.
 boost::json::parse_options stack_safe(JsonTape::Strings strings) {
     boost::json::parse_options options;
-    options.max_depth = 512;
+    options.max_depth = PackedJson::max_depth;
     options.allow_invalid_utf8 = strings == JsonTape::Strings::bytes;
     return options;
 }
@@ -226,7 +263,8 @@ void JsonTape::close_as_text(std::uint32_t object, std::string_view text) {
 
 Result<void> JsonTape::start(std::string_view body, const HashLimits& limits, std::size_t kept_bytes) {
     nodes_.clear();
-    unfolded_texts_.clear();
+    packed_ = {};
+    most_nested_members_ = 0;
     folded_ = false;
     arena_.clear();
     // Node indexes and sizes have 32 bits.
@@ -244,15 +282,19 @@ Result<void> JsonTape::parse_json(std::string_view body, const HashLimits& limit
 }
 
 Result<void> JsonTape::parse_or_fold_json(std::string_view body, const HashLimits& limits, Strings strings) {
-    // The offsets of `SortedMembers` reach twice the size of the text.
+    // Packed items may take more bytes than their text, and their offsets have 32 bits.
     if (body.size() <= max_unfolded_bytes || body.size() > std::numeric_limits<std::uint32_t>::max() / 2)
         return parse_json(body, limits, strings);
     if (auto started = start(body, limits); !started) return started;
     const std::string_view root = body.substr(std::min(body.find_first_not_of(" \t\r\n"), body.size()));
     folded_ = root.starts_with('[') || root.starts_with('{');
+    if (!folded_) return run_parser(body, limits, strings);
+    packed_ = PackedJson(body.size());
     auto parsed = run_parser(body, limits, strings);
-    if (folded_) std::string().swap(arena_);
-    if (folded_ && parsed) add(kind_of_json(root), {}, root);
+    if (parsed)
+        unfold({}, packed_.root());
+    else
+        packed_ = {};
     return parsed;
 }
 
@@ -316,40 +358,31 @@ Result<std::uint32_t> JsonTape::child(std::uint32_t parent, std::string_view seg
 }
 
 Result<std::uint32_t> JsonTape::unfold_member(std::string_view object, std::string_view name) const {
-    JsonTape scratch;
-    JsonCursor cursor(object.substr(1));
-    std::string_view found;
-    for (auto quoted = cursor.next(); !quoted.empty(); quoted = cursor.next()) {
-        const std::string_view value = cursor.next();
-        if (unescape_json(quoted, scratch) != name) continue;
-        if (!found.empty()) return repeated_key_field();
-        found = value;
+    const char* found = nullptr;
+    for (const char* at = object.data(); at != object.data() + object.size();) {
+        const PackedItem key = PackedItem::at(at);
+        if (key.content == name && std::exchange(found, at) != nullptr) return repeated_key_field();
+        at = PackedItem::at(key.end()).end();
     }
-    return unfold(name, found);
+    if (found == nullptr) return 0u;
+    const PackedItem key = PackedItem::at(found);
+    return unfold(key.content, PackedItem::at(key.end()));
 }
 
 std::uint32_t JsonTape::unfold_element(std::string_view array, std::uint32_t index) const {
-    JsonCursor cursor(array.substr(1));
-    std::string_view value = cursor.next();
-    for (; index > 0 && !value.empty(); --index) value = cursor.next();
-    return unfold({}, value);
+    for (const char* at = array.data(); at != array.data() + array.size(); at = PackedItem::at(at).end())
+        if (index-- == 0) return unfold({}, PackedItem::at(at));
+    return 0;
 }
 
-std::uint32_t JsonTape::unfold(std::string_view name, std::string_view value) const {
-    if (value.empty()) return 0;
-    const JsonKind kind = kind_of_json(value);
-    if (kind == JsonKind::string) {
-        JsonTape scratch;
-        value = unescape_json(value, scratch);
-        if (!scratch.nodes_.empty()) value = unfolded_texts_.emplace_front(value);
-    }
+std::uint32_t JsonTape::unfold(std::string_view name, PackedItem value) const {
     const auto index = static_cast<std::uint32_t>(nodes_.size());
-    nodes_.push_back({.name = unfolded_texts_.emplace_front(name).data(),
-                      .text = value.data(),
+    nodes_.push_back({.name = name.data(),
+                      .text = value.content.data(),
                       .name_size = static_cast<std::uint32_t>(name.size()),
-                      .text_size = static_cast<std::uint32_t>(value.size()),
+                      .text_size = static_cast<std::uint32_t>(value.content.size()),
                       .end = index + 1,
-                      .kind = kind});
+                      .kind = value.kind});
     return index;
 }
 

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "identify/body/packed_json.hpp"
 #include "identify/limits.hpp"
+#include "nebis/detail/json_node.hpp"
 #include "nebis/error.hpp"
 
 #include <cstdint>
-#include <forward_list>
 #include <memory>
 #include <span>
 #include <string>
@@ -14,20 +15,8 @@
 
 namespace nebis::identify {
 
-enum class JsonKind : std::uint8_t { null, boolean, number, string, array, object };
-
-/// One value on the tape, named when it is an object's member.
-struct JsonNode {
-    const char* name = nullptr;  ///< unescaped
-    const char* text = nullptr;  ///< string: unescaped; number: as written; boolean: "true" or "false"
-    std::uint32_t name_size = 0;
-    std::uint32_t text_size = 0;
-    std::uint32_t end = 0;  ///< index after the last node inside this one
-    JsonKind kind = JsonKind::null;
-
-    std::string_view name_view() const noexcept { return {name, name_size}; }
-    std::string_view text_view() const noexcept { return {text, text_size}; }
-};
+using nebis::detail::JsonKind;
+using nebis::detail::JsonNode;
 
 /// A parsed document as one flat array in document order: the first child of node i is i + 1, its next sibling is
 /// nodes()[i].end. Names and texts are views into the body or, if they were unescaped, into the tape, so both must
@@ -42,11 +31,14 @@ public:
     /// **Errors**: `rejected_input`, code "body-invalid" or "body-too-large". Gives the position, never the content.
     Result<void> parse_json(std::string_view body, const HashLimits& limits, Strings strings = Strings::utf8);
 
-    /// As `parse_json`, but an array or object above `max_unfolded_bytes` is only validated. The tape is then *folded*:
-    /// the node of an array or object has its JSON text instead of children, and `child` adds the nodes that it finds.
+    /// As `parse_json`, but an array or object above `max_unfolded_bytes` is only packed. The tape is then *folded*:
+    /// the node of an array or object has its packed items instead of children, and `child` adds the nodes that it
+    /// finds.
     Result<void> parse_or_fold_json(std::string_view body, const HashLimits& limits, Strings strings = Strings::utf8);
     static constexpr std::size_t max_unfolded_bytes = 256 * 1024;
     bool folded() const noexcept { return folded_; }
+    /// No object has more members than this, together with those of the objects around it.
+    std::size_t most_nested_members() const noexcept { return folded_ ? most_nested_members_ : nodes_.size(); }
 
     /// application/x-www-form-urlencoded as an object of strings, in the order sent.
     /// **Errors**: as `parse_json`; a '%' without two hex digits is refused, since parsers disagree about it.
@@ -79,10 +71,11 @@ private:
     Result<void> run_parser(std::string_view body, const HashLimits& limits, Strings strings);
     Result<std::uint32_t> unfold_member(std::string_view object, std::string_view name) const;
     std::uint32_t unfold_element(std::string_view array, std::uint32_t index) const;
-    std::uint32_t unfold(std::string_view name, std::string_view value) const;
+    std::uint32_t unfold(std::string_view name, PackedItem value) const;
 
-    mutable std::vector<JsonNode> nodes_;                    ///< a const tape grows only if it is folded
-    mutable std::forward_list<std::string> unfolded_texts_;  ///< names and unescaped strings of those nodes
+    mutable std::vector<JsonNode> nodes_;  ///< a const tape grows only if it is folded
+    PackedJson packed_;
+    std::uint32_t most_nested_members_ = 0;
     bool folded_ = false;
     std::string arena_;  ///< unescaped text; reserved in advance so that views into it stay valid
 };

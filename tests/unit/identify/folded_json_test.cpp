@@ -63,5 +63,67 @@ TEST(FoldedJson, has_the_same_hashes_and_keys_as_a_tape) {
     }
 }
 
+std::string repeated(std::string_view text, std::size_t times) {
+    std::string all;
+    while (times-- > 0) all += text;
+    return all;
+}
+
+/// Texts and containers of each size at which a packed item gets a longer header.
+std::string items_of_many_sizes() {
+    std::string text = "{";
+    for (const std::size_t size : {29u, 30u, 31u, 65'532u, 65'533u, 65'535u, 65'536u}) {
+        const std::string plain(size, 'x');
+        text.append("\"" + plain + "\":[\"" + plain + "\"],");
+        text.append("\"\\u00e9" + plain.substr(2) + "\":\"" + plain.substr(1) + "\\n\",");
+    }
+    return text + "\"a\":[" + std::string(29, '1') + ",0." + std::string(28, '1') + "]}";
+}
+
+std::string many_members() {
+    std::string text = "{";
+    for (int i = 30'000; i > 0; --i) text += "\"name" + std::to_string(i) + R"(":{"b":1e20,"a":{"noise":[]}},)";
+    return text + R"("noise":1,"n":null})";
+}
+
+TEST(FoldedJson, a_large_object_is_refused_if_it_repeats_a_name_of_any_length) {
+    const std::string others = many_members().substr(1);
+    for (const std::string name : {"", "a", "name7", "a name that is longer than all of its prefixes"}) {
+        const std::string member = '"' + name + "\":1,";
+        const Request request{
+            .content_type = "application/json",
+            .body = "{" + others.substr(0, others.size() - 1) + "," + repeated(member, 30) + "\"z\":1}"};
+        const auto hash = hash_request(request, {}, {.max_bytes = request.body.size()});
+        ASSERT_FALSE(hash) << name;
+        EXPECT_EQ(hash.error().message(), "an object in the body has a duplicate member");
+    }
+}
+
+TEST(FoldedJson, has_the_hashes_that_earlier_releases_have_stored) {
+    const NoiseFilter noise = NoiseFilter::make(std::vector<std::string>{"/noise", "/*/a/noise"}).value();
+    const auto hash = [&](std::string body) {
+        const Request request{.content_type = "application/json", .body = std::move(body)};
+        const auto made = hash_request(request, noise, {.max_bytes = 4 << 20});
+        return made ? base::to_hex(made->digest).substr(0, 16) : made.error().message();
+    };
+    const auto large = [](const std::string& last) { return "[" + repeated("\"\xc3\xa9\",", 60'000) + last + "]"; };
+    const std::string nested = repeated("[", 63) + repeated("]", 63);
+    const std::vector<std::string> hashes{
+        hash(items_of_many_sizes()),
+        hash(many_members()),
+        hash("[" + repeated(nested + ",", 3'000) + "0]"),
+        hash(large(R"("\ud83d\ude00")")),
+        hash(large(R"("\ud83d")")),
+        hash(large("[" + nested + "]")),
+        hash(large("1e99999")),
+        hash(large(R"({"a":1,"\u0061":2})")),
+        hash(large("{\"a\":\"\xff\",\"a\":2}")),
+    };
+    const std::string duplicate = "an object in the body has a duplicate member";
+    EXPECT_EQ(hashes, (std::vector<std::string>{"24f274f8356f4586", "41e8acc56daf4b92", "6df98c254dcbc11a",
+                                                "7b1b5b55ab82c4b1", "5cd4924e5a3a32b6", "159e33b359741a2b",
+                                                "57d56c51ca9f8337", duplicate, duplicate}));
+}
+
 }  // namespace
 }  // namespace nebis::identify
