@@ -240,7 +240,7 @@ struct Codec<T, std::enable_if_t<Described<T>>> {
         auto json = detail::parse_stored(bytes);
         if (!json) return std::move(json).error();
         detail::StoredReader reader;
-        if (auto value = reader.read<T>(*json)) return *std::move(value);
+        if (auto value = reader.read<T>({json->get(), 0})) return *std::move(value);
         const std::string& member = reader.failed_member();
         return Error(ErrorKind::corrupt, "the stored result does not fit its type",
                      member.empty() ? std::string() : "the member '" + member + "' is missing or has another type",

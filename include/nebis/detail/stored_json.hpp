@@ -3,6 +3,7 @@
 
 #include "nebis/codec.hpp"
 #include "nebis/detail/described_members.hpp"
+#include "nebis/detail/json_node.hpp"
 #include "nebis/detail/shapes.hpp"
 
 #include <boost/describe/enum_from_string.hpp>
@@ -12,6 +13,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -23,19 +25,42 @@
 /// what release 0.1.0 wrote with Boost.JSON, and leaves a type with `tag_invoke` overloads to Boost.JSON.
 namespace nebis::detail {
 
-struct StoredValue {
-    enum class Kind : std::uint8_t { null, boolean, number, string, array, object };
-    Kind kind = Kind::null;
-    std::string name;  ///< of an object's member
-    std::string text;  ///< of a boolean, number or string
-    std::vector<StoredValue> items;
+/// A value in a parsed document. It is also the iterator over its siblings.
+class StoredValue {
+public:
+    StoredValue(const JsonNode* nodes, std::uint32_t index) noexcept : nodes_(nodes), index_(index) {}
 
-    const StoredValue* member(std::string_view wanted) const noexcept;
+    JsonKind kind() const noexcept { return nodes_[index_].kind; }
+    std::string_view name() const noexcept { return nodes_[index_].name_view(); }
+    std::string_view text() const noexcept { return nodes_[index_].text_view(); }
+
+    /// The elements or members.
+    StoredValue begin() const noexcept { return {nodes_, index_ + 1}; }
+    StoredValue end() const noexcept { return {nodes_, nodes_[index_].end}; }
+    std::size_t count_items() const noexcept {
+        std::size_t count = 0;
+        for (StoredValue item = begin(); item != end(); ++item) ++count;
+        return count;
+    }
+    std::optional<StoredValue> member(std::string_view wanted) const noexcept {
+        if (kind() != JsonKind::object) return std::nullopt;
+        for (const StoredValue item : *this)
+            if (item.name() == wanted) return item;
+        return std::nullopt;
+    }
+
+    StoredValue operator*() const noexcept { return *this; }
+    StoredValue& operator++() noexcept { return *this = end(); }
+    friend bool operator==(const StoredValue&, const StoredValue&) = default;
+
+private:
+    const JsonNode* nodes_;
+    std::uint32_t index_;
 };
 
-/// **Errors**: `corrupt`.
-Result<StoredValue> parse_stored(std::string_view json);
-boost::json::value to_boost(const StoredValue& value);
+/// Returns the nodes of a document, the first of which is its root. They point into `json`. **Errors**: `corrupt`.
+Result<std::shared_ptr<const JsonNode>> parse_stored(std::string_view json);
+boost::json::value to_boost(StoredValue value);
 void append_boost(std::string& out, const boost::json::value& value);
 
 template <class T>
@@ -200,12 +225,12 @@ public:
     const std::string& failed_member() const noexcept { return failed_member_; }
 
     template <class T>
-    std::optional<T> read(const StoredValue& json) {
+    std::optional<T> read(StoredValue json) {
         constexpr Form form = form_of<T>();
         if constexpr (form == Form::optional) {
-            if (json.kind == Kind::null) return std::optional<T>(std::in_place);
-            const bool marked = json.items.size() == 1 && json.items.front().name == "$some";
-            auto value = read<typename T::value_type>(marked ? json.items.front() : json);
+            if (json.kind() == Kind::null) return std::optional<T>(std::in_place);
+            const bool marked = json.count_items() == 1 && json.begin().name() == "$some";
+            auto value = read<typename T::value_type>(marked ? json.begin() : json);
             if (!value) return std::nullopt;
             return std::optional<T>(std::in_place, std::in_place, *std::move(value));
         } else if constexpr (form == Form::variant) {
@@ -213,38 +238,40 @@ public:
         } else if constexpr (form == Form::boost_json) {
             return present<T>(boost::json::try_value_to<T>(to_boost(json)));
         } else if constexpr (form == Form::number) {
-            const bool fits =
-                json.kind == (std::is_same_v<T, bool> ? Kind::boolean : Kind::number) ||
-                (std::is_floating_point_v<T> && json.kind == Kind::string && json.text.find('n') != json.text.npos);
-            return fits ? present<T>(Codec<T>::decode(json.text)) : std::nullopt;
+            const bool fits = json.kind() == (std::is_same_v<T, bool> ? Kind::boolean : Kind::number) ||
+                              (std::is_floating_point_v<T> && json.kind() == Kind::string &&
+                               json.text().find('n') != std::string_view::npos);
+            return fits ? present<T>(Codec<T>::decode(json.text())) : std::nullopt;
         } else if constexpr (form == Form::enumeration) {
             if constexpr (boost::describe::has_describe_enumerators<T>::value)
-                if (T value{}; json.kind == Kind::string && boost::describe::enum_from_string(json.text.c_str(), value))
+                if (T value{}; json.kind() == Kind::string &&
+                               boost::describe::enum_from_string(std::string(json.text()).c_str(), value))
                     return value;
             const auto number = read<std::underlying_type_t<T>>(json);
             return number ? std::optional<T>(static_cast<T>(*number)) : std::nullopt;
         } else if constexpr (form == Form::string) {
-            return json.kind == Kind::string ? std::optional<T>(json.text) : std::nullopt;
+            return json.kind() == Kind::string ? std::optional<T>(std::in_place, json.text()) : std::nullopt;
         } else if constexpr (form == Form::list || form == Form::string_map) {
             return read_container<T>(json);
         } else if constexpr (form == Form::tuple) {
-            if (json.kind != Kind::array || json.items.size() != std::tuple_size_v<T>) return std::nullopt;
+            if (json.kind() != Kind::array || json.count_items() != std::tuple_size_v<T>) return std::nullopt;
             return tuple_from<T>([&]<class Part>(std::size_t i, std::type_identity<Part>) {
-                return this->template read<Part>(json.items[i]);
+                StoredValue item = json.begin();
+                for (; i > 0; --i) ++item;
+                return this->template read<Part>(item);
             });
         } else if constexpr (form == Form::described) {
             return read_described<T>(json);
         } else if constexpr (form == Form::marked_codec) {
-            if (const StoredValue* const marked = json.member("$codec"))
-                return present<T>(Codec<T>::decode(marked->text));
+            if (const auto marked = json.member("$codec")) return present<T>(Codec<T>::decode(marked->text()));
             return present<T>(boost::json::try_value_to<T>(to_boost(json)));
         } else {
-            return json.kind == Kind::string ? present<T>(Codec<T>::decode(json.text)) : std::nullopt;
+            return json.kind() == Kind::string ? present<T>(Codec<T>::decode(json.text())) : std::nullopt;
         }
     }
 
 private:
-    using Kind = StoredValue::Kind;
+    using Kind = JsonKind;
 
     template <class T, class Outcome>
     static std::optional<T> present(Outcome outcome) {
@@ -253,14 +280,15 @@ private:
     }
 
     template <class T>
-    std::optional<T> read_container(const StoredValue& json) {
-        if (json.kind != (StringMap<T> ? Kind::object : Kind::array)) return std::nullopt;
+    std::optional<T> read_container(StoredValue json) {
+        if (json.kind() != (StringMap<T> ? Kind::object : Kind::array)) return std::nullopt;
         std::vector<Item<T>> items;
-        for (const StoredValue& stored : json.items) {
+        items.reserve(json.count_items());
+        for (const StoredValue stored : json) {
             if constexpr (StringMap<T>) {
                 auto value = read<typename T::mapped_type>(stored);
                 if (!value) return std::nullopt;
-                items.emplace_back(stored.name, *std::move(value));
+                items.emplace_back(stored.name(), *std::move(value));
             } else {
                 auto value = read<Item<T>>(stored);
                 if (!value) return std::nullopt;
@@ -271,15 +299,15 @@ private:
     }
 
     template <class T>
-    std::optional<T> read_described(const StoredValue& json) {
-        if (json.kind != Kind::object) return std::nullopt;
-        if (exact_ && json.items.size() != boost::mp11::mp_size<AllMembers<T>>::value) return std::nullopt;
+    std::optional<T> read_described(StoredValue json) {
+        if (json.kind() != Kind::object) return std::nullopt;
+        if (exact_ && json.count_items() != boost::mp11::mp_size<AllMembers<T>>::value) return std::nullopt;
         std::optional<T> object(std::in_place);
         bool complete = true;
         for_each_member<T>([&](auto member) {
             using Type = typename decltype(member)::Type;
             if (!complete) return;
-            if (const StoredValue* const stored = json.member(member.name())) {
+            if (const auto stored = json.member(member.name())) {
                 if (auto value = this->template read<Type>(*stored))
                     return void(member.of(*object) = *std::move(value));
             } else if constexpr (is_optional<Type>) {
@@ -293,28 +321,29 @@ private:
     }
 
     template <class T>
-    std::optional<T> read_variant(const StoredValue& json) {
+    std::optional<T> read_variant(StoredValue json) {
         std::optional<T> value;
-        const auto attempt = [&](const StoredValue* held, std::optional<std::size_t> wanted) {
+        const auto attempt = [&](std::optional<StoredValue> held, std::optional<std::size_t> wanted) {
             for_each_alternative<T>([&]<class Alternative>(auto index, std::type_identity<Alternative>) {
                 if (value || (wanted && wanted != index())) return;
                 if constexpr (Stateless<Alternative>) {
-                    if (!held || (held->items.empty() && (held->kind == Kind::null || held->kind == Kind::object)))
+                    if (!held ||
+                        (held->count_items() == 0 && (held->kind() == Kind::null || held->kind() == Kind::object)))
                         value.emplace(std::in_place_index<decltype(index)::value>);
                 } else if (auto one = held ? this->template read<Alternative>(*held) : std::nullopt) {
                     value.emplace(std::in_place_index<decltype(index)::value>, *std::move(one));
                 }
             });
         };
-        if (const StoredValue* const index = json.member("$index")) {
+        if (const auto index = json.member("$index")) {
             if (const auto wanted = read<std::size_t>(*index)) attempt(json.member("value"), wanted);
             return value;
         }
         // Release 0.1.0 stored the bare value. The first alternative with exactly its members wins.
         const bool was_exact = std::exchange(exact_, true);
-        attempt(&json, std::nullopt);
+        attempt(json, std::nullopt);
         exact_ = was_exact;
-        attempt(&json, std::nullopt);
+        attempt(json, std::nullopt);
         if (value) failed_member_.clear();
         return value;
     }
