@@ -97,22 +97,13 @@ private:
         const std::vector<Oid> types = std::exchange(types_, {});
         if (auto connected = connect(deadline); !connected) return std::move(connected).error();
         // Whatever the statistics say, a page must come from an ordered index scan that stops early.
-        std::string begin =
-            "BEGIN; SET LOCAL enable_sort = off; SET LOCAL enable_bitmapscan = off; SET LOCAL plan_cache_mode = auto; "
-            "SET "
-            "LOCAL max_parallel_workers_per_gather = 0; SET LOCAL statement_timeout = " +
-            std::to_string(driver::server_timeout(deadline).count());
-        if (durability == Durability::relaxed) begin += "; SET LOCAL synchronous_commit = off";
-        auto rows = connection_->query(begin, deadline);
-        if (rows) rows = connection_->query(sql, values, types, deadline);
-        if (!rows) {
-            if (!connection_->usable() || !connection_->query("ROLLBACK", deadline)) connection_->spend();
-            return surely_not_applied(std::move(rows).error());
-        }
-        auto committed = connection_->query("COMMIT", deadline);
-        if (committed) return rows;
-        connection_->spend();  // the deadline may have passed before the COMMIT was sent
-        return committed;
+        std::string settings =
+            "SELECT set_config('enable_sort', 'off', true), set_config('enable_bitmapscan', 'off', true), "
+            "set_config('plan_cache_mode', 'auto', true), set_config('max_parallel_workers_per_gather', '0', true), "
+            "set_config('statement_timeout', '" +
+            std::to_string(driver::server_timeout(deadline).count()) + "', true)";
+        if (durability == Durability::relaxed) settings += ", set_config('synchronous_commit', 'off', true)";
+        return connection_->transact(settings, sql, values, types, deadline);
     }
 
     const Options options_;

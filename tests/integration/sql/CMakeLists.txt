@@ -10,7 +10,7 @@ nebis_test(sql_atomic_test SOURCES atomic_sql_test.cpp held_outcomes_sql_test.cp
            LABELS integration kill TIMEOUT 300 TOGETHER)
 nebis_test(sql_sealed_test SOURCES sealed_sql_test.cpp LINK nebis_test_sql Nebis::local
            LABELS integration kill TIMEOUT 300 TOGETHER)
-nebis_test(sql_admin_test SOURCES admin_sql_test.cpp LINK nebis_test_sql Nebis::mysql Nebis::postgres
+nebis_test(sql_admin_test SOURCES admin_sql_test.cpp LINK nebis_test_sql Nebis::mysql Nebis::postgres nebis_faultproxy
            LABELS integration kill TIMEOUT 300 TOGETHER)
 nebis_test(sql_slow_store_test SOURCES slow_setups_sql_test.cpp slow_store_sql_test.cpp
            LINK nebis_test_sql nebis_test_postgres nebis_test_mariadb nebis_faultproxy

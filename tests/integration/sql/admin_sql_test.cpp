@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The admin tables and the list index on PostgreSQL and MariaDB: their migration, privileges, plans and failures.
+#include "faultproxy/fault_proxy.hpp"
 #include "nebis/backlog.hpp"
 #include "nebis/migrate.hpp"
 #include "nebis/mysql.hpp"
@@ -271,6 +272,17 @@ TEST_P(AdminTables, a_hanging_or_dead_server_is_unavailable_and_a_restarted_one_
     EXPECT_EQ(dynamic_cast<AdminStore&>(*own).open_admin(in(5s)).error().kind(), ErrorKind::unavailable);
     server->server().start();
     EXPECT_THAT(admin->audit({}, soon()).value(), ElementsAre(audit_entry(9)));
+}
+
+TEST_P(AdminTables, a_note_is_written_in_one_round_trip_and_read_in_one) {
+    const faultproxy::FaultProxy proxy(database().server().port());
+    const RecordTable table = table_at(proxy.address());
+    const auto admin = admin_of(table.store());
+    const std::uint64_t before = proxy.counts().requests;
+    admin->put_notes(std::vector<Note>{{name_, "a", "text", 60'000}}, soon()).value();
+    EXPECT_EQ(proxy.counts().requests - before, 1U);
+    EXPECT_THAT(admin->notes(name_, "a", "a", 1, soon()).value(), SizeIs(1));
+    EXPECT_EQ(proxy.counts().requests - before, 2U);
 }
 
 NEBIS_ON_SQL(AdminTables);

@@ -190,14 +190,26 @@ Result<Rows> Connection::query_alone(const std::string& sql, Deadline deadline) 
     return last_result(deadline);
 }
 
-Result<Rows> Connection::query(const std::string& sql, const Params& params, std::span<const Oid> types,
-                               Deadline deadline) {
+Result<Rows> Connection::transact(const std::string& settings, const std::string& sql, const Params& params,
+                                  std::span<const Oid> types, Deadline deadline) {
     if (has_passed(deadline)) return too_late();
+    unreplicated_ = false;
     const BinaryParams binary(params);
-    if (PQsendQueryParams(connection_, for_primary(sql).c_str(), static_cast<int>(types.size()), types.data(),
-                          binary.values.data(), binary.lengths.data(), binary.formats.data(), 1) != 1)
+    const auto queue = [&](const std::string& text, std::size_t count = 0) {
+        return PQsendQueryParams(connection_, for_primary(text).c_str(), static_cast<int>(count), types.data(),
+                                 binary.values.data(), binary.lengths.data(), binary.formats.data(), 1) == 1;
+    };
+    if (PQenterPipelineMode(connection_) != 1 || !queue("BEGIN ISOLATION LEVEL READ COMMITTED") ||
+        (pooled_ && !queue("SELECT " + pinned_settings(Scope::transaction))) || !queue(settings) ||
+        !queue(sql, types.size()))
         return surely_not_applied(broken());
-    return last_result(deadline);
+    if (!queue("COMMIT") || PQpipelineSync(connection_) != 1) return broken();
+    auto rows = replies({}, 1, deadline);
+    if (!spent_ && (PQexitPipelineMode(connection_) != 1 || (in_transaction() && !query_alone("ROLLBACK", deadline))))
+        spent_ = true;
+    if (!rows) return std::move(rows).error();
+    rows->pop_back();  // of the COMMIT
+    return std::move(rows->back());
 }
 
 Result<Rows> Connection::last_result(Deadline deadline) {
@@ -319,6 +331,10 @@ Result<std::vector<Rows>> Connection::exchange(std::span<const Step> steps, cons
         if (!send(step)) return surely_not_applied(broken());  // no sync was sent, so the server commits nothing
     if (PQpipelineSync(connection_) != 1)
         return steps.back().sql == Sql::commit ? broken() : surely_not_applied(broken());  // a COMMIT needs no sync
+    return replies(steps, syncs, deadline);
+}
+
+Result<std::vector<Rows>> Connection::replies(std::span<const Step> steps, int syncs, Deadline deadline) {
     if (auto sent = flush(deadline); !sent) return std::move(sent).error();
     std::vector<Rows> rows;
     std::optional<Error> fault;

@@ -60,9 +60,11 @@ public:
     /// it only before `prepare`.
     Result<Rows> query(const std::string& sql, Deadline deadline);
 
-    /// Runs one statement with parameters and returns its rows in binary format. Call it only inside a transaction that
-    /// `query` opened.
-    Result<Rows> query(const std::string& sql, const Params& params, std::span<const Oid> types, Deadline deadline);
+    /// Runs `settings` and then one statement with parameters, as one transaction in one round trip. Returns the
+    /// statement's rows in binary format. Call it only before `prepare`, and on a connection without `configure`.
+    /// **Errors**: as `run`.
+    Result<Rows> transact(const std::string& settings, const std::string& sql, const Params& params,
+                          std::span<const Oid> types, Deadline deadline);
 
     /// Runs a statement that is not allowed in a transaction block. Behind a pooler it uses the role's defaults.
     Result<Rows> query_alone(const std::string& sql, Deadline deadline);
@@ -126,6 +128,8 @@ private:
     Result<Rows> last_result(Deadline deadline);
     Error broken();
     Result<std::vector<Rows>> exchange(std::span<const Step> steps, const Params* timeouts, Deadline deadline);
+    /// Sends the queued pipeline, and reads its replies up to the last of its `syncs`.
+    Result<std::vector<Rows>> replies(std::span<const Step> steps, int syncs, Deadline deadline);
     /// `exchange` behind a pooler, for steps that start outside a transaction.
     Result<std::vector<Rows>> exchange_pooled(std::initializer_list<Step> steps, const Params* timeouts,
                                               Deadline deadline);
