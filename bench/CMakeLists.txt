@@ -15,7 +15,7 @@ target_compile_definitions(nebis_bench_harness PUBLIC
 # What Nebis costs, measured against floors in the same run: `make bench`, or build/release/bin/nebis-bench --help.
 nebis_program(nebis-bench
     SOURCES cases.cpp sqlite_floor.cpp group_commit.cpp sqlite_ours.cpp sqlite_fresh.cpp claims.cpp in_process.cpp
-            sqlite_filled.cpp echo_server.cpp http.cpp footprint.cpp compile_time.cpp reporting.cpp
+            sqlite_filled.cpp echo_server.cpp http.cpp footprint.cpp compile_time.cpp reporting.cpp large_inputs.cpp
     LINK nebis_bench_harness Nebis::core Nebis::sqlite Nebis::memory nebis_order_launch OpenSSL::Crypto)
 add_dependencies(nebis-bench nebis-order-service)
 

@@ -10,6 +10,7 @@ std::span<const Case> cases() {
         {"claims", "`atomic` with one business insert: claim before, claim inside, and the bare transaction", claims},
         {"memory-fresh", "fresh requests, memory store, one thread, 300-byte JSON hashed", memory_fresh},
         {"duplicates", "duplicates answered in the process, one thread, 300-byte JSON hashed", duplicates},
+        {"large-inputs", "hashing JSON of 100 KB and 1 MB, and decoding a result of 1 MB", large_inputs},
         {"reporting", "requests with and without the analysis and the search index", reporting},
         {"growth", "begin in a table that grows", growth},
         {"clean-up", "begin while clean-up deletes expired records", clean_up},

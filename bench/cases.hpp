@@ -11,6 +11,7 @@ void sqlite_lone(Context& context);
 void claims(Context& context);
 void memory_fresh(Context& context);
 void duplicates(Context& context);
+void large_inputs(Context& context);
 void reporting(Context& context);
 void growth(Context& context);
 void clean_up(Context& context);
