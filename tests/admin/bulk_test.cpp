@@ -18,6 +18,8 @@ TEST_F(BulkTest, ReadsFilesAsSpreadsheetsAndBanksSaveThem) {
     const std::pair<std::string, std::string> files[] = {
         {"\xEF\xBB\xBFref;note\r\nSO-1;12,50\r\n", "12,50"},
         {"Statement, May;;\n;;\nAccount;7;\nref;Note;x\n\nSO-1;a;b\n", "a"},
+        {"Kontoauszug;DE02120300000000202051;05.01.2027\nref;note;Betrag\nSO-1;a;12,50\n", "a"},
+        {"Statement,2027-01-05\nAccount,GB29NWBK6016\nref,note\nSO-1,a\n", "a"},
         {"sep=|\nref|note\nSO-1|a,b;c", "a,b;c"},
         {"ref,note\rSO-1,\"a \"\"b\"\",\nc\"\r", "a \"b\",\nc"},
         {"ref, note\n=\"SO-1\", \"Acme\" Ltd\n", "\"Acme\" Ltd"},
@@ -35,6 +37,7 @@ TEST_F(BulkTest, ReadsFilesAsSpreadsheetsAndBanksSaveThem) {
         EXPECT_EQ(planned->rows.size(), 1U) << csv;
     }
     EXPECT_EQ(codes(paid("SO-1\nSO-2\n")), "1:happened 2:no-record");
+    EXPECT_EQ(codes(paid("SO-1,7,paid\nother,none,paid\nSO-3,8,paid\n")), "1:happened 2:no-record 3:no-record");
 }
 
 TEST_F(BulkTest, ExplainsFilesThatItCannotUse) {

@@ -16,6 +16,8 @@ namespace nebis::bulk {
 namespace {
 
 constexpr std::size_t max_title_rows = 100;
+/// Further down, a row of words more likely begins a second table.
+constexpr std::ptrdiff_t max_wide_titles = 3;
 
 /// The size that covers the most cells, so that a long block of titles does not outweigh a short table.
 std::size_t usual_size(const std::vector<CsvRow>& rows, std::size_t (*size_of)(const CsvRow&)) {
@@ -45,15 +47,45 @@ std::ptrdiff_t count_titles(const CsvRow& row, const std::vector<std::string>& n
         named, [&](const std::string& name) { return std::ranges::count(row.cells, name, folded_name) > 0; });
 }
 
-/// The first row with the most named titles, or else the first that is as full as the table's rows.
+/// True for an amount, a date or another number.
+bool is_numeric(const std::string& cell) {
+    const std::string_view text = bare_cell(cell);
+    return is_amount(text) ||
+           (std::ranges::any_of(text, base::is_digit) && text.find_first_not_of("0123456789.,-/: ") == text.npos);
+}
+
+bool has_value(const CsvRow& row) {
+    return std::ranges::any_of(
+        row.cells, [](const std::string& cell) { return is_numeric(cell) || is_distinctive(bare_cell(cell)); });
+}
+
+/// True if `row` names the columns of the row below it, so that `first` is a title although it is as wide as the table.
+/// It has only words, and the other two have values. A row of a list without a header can also have only words, but
+/// then its neighbours have no numbers, or share a word with it.
+bool is_header_below_title(const CsvRow& first, const CsvRow& row, const CsvRow& below) {
+    const auto has_number = [](const CsvRow& one) { return std::ranges::any_of(one.cells, is_numeric); };
+    for (std::size_t column = 0; column < row.cells.size(); ++column)
+        if (const auto cell = bare_cell(row.cell(column)); !cell.empty() && cell == bare_cell(below.cell(column)))
+            return false;
+    return filled_cells(row) > 1 && !has_value(row) && has_value(first) && has_value(below) &&
+           (has_number(first) || has_number(below));
+}
+
+/// The first row with the most named titles, or else the first that is as full as the table's rows and is no title.
 const CsvRow& find_header(const std::vector<CsvRow>& rows, const std::vector<std::string>& named) {
     const std::size_t usual = usual_size(rows, filled_cells);
     const auto top = std::span(rows).first(std::min(rows.size(), max_title_rows));
-    return *std::ranges::max_element(top, {}, [&](const CsvRow& row) {
+    const auto rank = [&](const CsvRow& row) {
         // A table's first column may have no title.
         const std::size_t untitled = usual > 2 && bare_cell(row.cell(0)).empty() ? 1 : 0;
         return std::pair(count_titles(row, named), filled_cells(row) + untitled >= usual);
-    });
+    };
+    const auto first = std::ranges::max_element(top, {}, rank);
+    const auto words = std::ranges::find_if(
+        first, top.end(), [&](const CsvRow& row) { return rank(row) == rank(*first) && !has_value(row); });
+    const bool is_title = words != top.end() && words - first <= max_wide_titles && words + 1 != top.end() &&
+                          is_header_below_title(*first, *words, words[1]);
+    return is_title ? *words : *first;
 }
 
 /// The table with this name, or else the largest of those with the most named titles.
