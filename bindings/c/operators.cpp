@@ -2,6 +2,7 @@
 // The C functions for the dashboard and the admin API.
 #include "nebis/operators.h"
 
+#include "base/json_writer.hpp"
 #include "dashboard/site/embedded.hpp"
 #include "errors.hpp"
 #include "handles.hpp"
@@ -138,6 +139,17 @@ nebis_status nebis_declare_values(nebis_operation* operation, nebis_value_form f
     return c::guarded([&] {
         auto& state = *operation->operation.state();
         state.values.declare(form == NEBIS_JSON_VALUE ? runtime::ValueForm::json : runtime::ValueForm::none, objection);
+        state.note_is_outdated = true;
+        return NEBIS_OK;
+    });
+}
+
+nebis_status nebis_describe_values(nebis_operation* operation, const char* shape, int has_status) {
+    using namespace nebis;
+    if (!operation || !shape) return c::misuse("nebis_describe_values: an argument is null");
+    return c::guarded([&] {
+        auto& state = *operation->operation.state();
+        state.values.describe({base::valid_text(shape, 2'000), has_status != 0});
         state.note_is_outdated = true;
         return NEBIS_OK;
     });

@@ -19,6 +19,8 @@ constexpr std::string_view openapi_text =
 #include "openapi.inc"
     ;
 
+constexpr std::size_t max_audit_text_bytes = 1'024;
+
 /// Returns the text in lower case, or nothing unless it has exactly that many hexadecimal digits.
 std::optional<std::string> hex_id(std::string_view text, std::size_t digits) {
     if (text.size() != digits || std::ranges::any_of(text, [](char c) { return base::hex_value(c) < 0; }))
@@ -137,7 +139,7 @@ std::string audit_action_json(const AuditAction& action) {
 }
 
 std::string serve_audit_actions(const ApiCall& call) {
-    const AuditFilter filter{call.input.text("text", max_name_bytes), call.input.word("action"),
+    const AuditFilter filter{call.input.text("text", max_audit_text_bytes), call.input.word("action"),
                              hex_parameter(call.input, "cursor", 32),
                              call.input.number("limit", 1, 500).value_or(default_page_size)};
     const auto page = audit_actions(call.admin, filter).value();
@@ -166,17 +168,26 @@ std::string last_done_action(const Admin& admin, const std::string& record_id) {
     return done == entries->end() ? "null" : to_json(*done);
 }
 
+const char* stale_detail(const ActionResult& result) {
+    if (result.earlier_try == ActionResult::EarlierTry::applied) return "this was already applied";
+    if (result.earlier_try == ActionResult::EarlierTry::uncertain)
+        return "an earlier try of this may have been applied";
+    return result.current ? "the record has changed since you saw it" : "the record is gone";
+}
+
 std::string action_json(const ApiCall& call, const Action& action, const ActionResult& result) {
     if (result.kind != ActionResult::Kind::stale) return to_json(result);
-    const bool needs_status = result.current && result.current->has_server_error() && !action.seen_status;
+    const bool is_repeat = result.earlier_try != ActionResult::EarlierTry::none;
+    const bool needs_status = !is_repeat && result.current && result.current->has_server_error() && !action.seen_status;
     throw Refusal({.status = 409,
                    .code = "stale",
-                   .detail = result.current ? "the record has changed since you saw it" : "the record is gone",
+                   .detail = stale_detail(result),
                    .hint = needs_status
                                ? "nothing was changed; to settle its stored server error, send its status as `corrects`"
                                : "nothing was changed; look at the record again",
                    .members = base::JsonObject()
                                   .raw("record", result.current ? to_json(*result.current) : "null")
+                                  .text("earlier_try", to_string(result.earlier_try))
                                   .raw("last_action", last_done_action(call.admin, action.record_id))});
 }
 
@@ -208,6 +219,8 @@ std::string serve_settle(const ApiCall& call) {
     Action action = action_of(call);
     if (call.input.has("corrects"))
         action.seen_status = parsed("corrects", parse_record_status(call.input.text("corrects", max_name_bytes)));
+    action.omits_status = call.resolution == nullptr && !call.input.has("status");
+    action.omits_body = call.resolution == nullptr && !call.input.has("body");
     const Resolution resolution = call.resolution != nullptr ? *call.resolution : resolution_of(call.input);
     return action_json(call, action, call.admin.settle(action, resolution).value());
 }
@@ -284,6 +297,8 @@ const std::vector<ApiRoute>& api_routes() {
         {"POST", "bulk/jobs/{id}/stop", {}, serve_stop_job, true},
         {"GET", "audit", {"record", "cursor", "limit"}, serve_audit},
         {"GET", "audit/actions", {"text", "action", "cursor", "limit"}, serve_audit_actions},
+        // The text can be a key, which should stay out of URLs.
+        {"POST", "audit/actions", {"text", "action", "cursor", "limit"}, serve_audit_actions},
         {"GET", "openapi.json", {}, serve_openapi},
     };
     return routes;

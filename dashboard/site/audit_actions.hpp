@@ -19,7 +19,9 @@ struct AuditAction {
 };
 
 struct AuditFilter {
-    std::string text;    ///< a part of the actor, source, reason, operation or record id of an entry, in any case
+    /// A part of the actor, source, reason, operation or record id of an entry, in any case. Or the key, request id or
+    /// a business field of a record, whose entries are then listed singly.
+    std::string text;
     std::string action;  ///< that of an entry
     std::string cursor;
     std::size_t limit = 50;

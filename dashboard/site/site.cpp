@@ -43,6 +43,16 @@ http::Reply busy_reply() {
     return busy.reply();
 }
 
+/// A person who opens an address gets sentences, and a program JSON.
+http::Reply refusal_reply(const Request& request, const Problem& problem) {
+    const Header* accepted = http::find_header(request.headers, "Accept");
+    if (accepted == nullptr || !accepted->value.starts_with("text/html")) return problem.reply();
+    http::Reply reply{problem.status, "Nebis cannot show this page: " + problem.detail + ".\n", problem.headers};
+    if (!problem.hint.empty()) reply.body += "\nWhat to do: " + problem.hint + ".\n";
+    reply.headers.push_back({"Content-Type", "text/plain; charset=utf-8"});
+    return reply;
+}
+
 bool ends_with_slash(const Request& request) {
     const std::string_view target = http::find_header(request.headers, ":path")->value;
     return target.substr(0, target.find('?')).ends_with('/');
@@ -145,7 +155,7 @@ http::Reply Site::serve_admitted(const Request& request, const Page& page) {
         // The name is left out, because people type passwords into that field.
         if (refusal.problem.code == "login-failed")
             warn(login_log_, "a dashboard login failed", "from " + client_address(*now, request));
-        return refusal.problem.reply();
+        return refusal_reply(request, refusal.problem);
     } catch (const IdempotentException& failure) {
         const Problem problem = Problem::from(failure.error());
         if (problem.status >= 500) warn(failure_log_, "a dashboard request failed", failure.error().text());

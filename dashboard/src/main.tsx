@@ -10,5 +10,6 @@ import "./styles/table.css";
 import "./styles/dialog.css";
 import "./styles/pages.css";
 import "./styles/bulk.css";
+import "./styles/large-text.css";
 
 render(<App />, document.body.appendChild(document.createElement("div")));

@@ -86,6 +86,7 @@ struct Route {
     std::shared_ptr<std::atomic_flag> reported_other_header = std::make_shared<std::atomic_flag>();
     // These need the engine.
     Operation operation;
+    std::vector<std::string> warnings;
     std::optional<http::Cors> cors;
 };
 

@@ -117,6 +117,7 @@ detail::Routing routing_of(const Setup& setup, const Setup* replaced) {
     for (const Route& route : setup.routes) routing.served_by[route.name] = upstream_text(setup, *route.upstream);
     for (const Route& route : setup.routes)
         if (route.is_fallback) routing.fallback = route.name;
+    for (const Route& route : setup.routes) routing.warnings[route.name] = route.warnings;
     routing.moves_since = [&setup](std::string_view earlier) { return find_moves(earlier, setup); };
     return routing;
 }

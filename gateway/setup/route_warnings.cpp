@@ -13,7 +13,7 @@ class RouteReview {
 public:
     explicit RouteReview(const Section& gateway) : gateway_(gateway), configuration_(gateway.configuration()) {}
 
-    std::vector<std::string> run(const std::vector<Route>& routes) {
+    std::vector<std::string> run(std::vector<Route>& routes) {
         if (std::ranges::none_of(routes, &Route::protects))
             warn("routes", "no route is protected, so every retry runs again",
                  "add one, such as `default: {caller: credential-bound, key-required: false}`");
@@ -25,9 +25,11 @@ public:
                 warn("callers." + name, "no route uses this caller, so it checks no request",
                      "write `caller: " + name + "` in a route");
         }
-        for (const Route& route : routes) {
+        for (Route& route : routes) {
+            const auto earlier = std::ssize(warnings_);
             review_paths(route);
             if (route.protects) review_protection(route);
+            route.warnings.assign(warnings_.begin() + earlier, warnings_.end());
         }
         return std::move(warnings_);
     }
@@ -111,7 +113,7 @@ private:
 
 }  // namespace
 
-std::vector<std::string> route_warnings(const Section& gateway, const std::vector<Route>& routes) {
+std::vector<std::string> route_warnings(const Section& gateway, std::vector<Route>& routes) {
     return RouteReview(gateway).run(routes);
 }
 

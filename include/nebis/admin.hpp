@@ -85,6 +85,13 @@ struct StepParent {
     bool correctable = false;
 };
 
+/// What the retries of a method get in place of a response: its return value, whose JSON is the stored body.
+struct ReturnValue {
+    bool is_void = false;
+    std::string shape = {};  ///< such as "Transfer {number: String}"; empty if no instance has described it
+    bool has_status = true;  ///< false: retries do not see the response's status and headers
+};
+
 /// A record as an operator sees it.
 struct RecordView {
     std::string id;  ///< 16 hex digits; `key_hash` in the log
@@ -112,6 +119,7 @@ struct RecordView {
     bool correctable = false;
     /// The method's own transaction has rolled back, or may have. See `Resolution::rows_repaired`.
     bool rows_missing = false;
+    std::optional<ReturnValue> return_value = {};  ///< set if its operation is a method
 
     bool is_unfinished() const noexcept { return progress && progress->unfinished; }
     bool awaits_acknowledgement() const noexcept { return standing && !is_final(record.status); }
@@ -162,6 +170,9 @@ struct Action {
     std::string source = {};
     std::string reason = {};
     bool dry_run = false;  ///< check everything, but change nothing and write no audit entry
+    /// The operator has left out this part of the response, so a correction keeps the stored one. A correction with an
+    /// empty body and no status removes the response.
+    bool omits_status = false, omits_body = false;
 };
 
 struct ActionResult {
@@ -175,7 +186,12 @@ struct ActionResult {
     std::optional<RecordView> current;  ///< the record now, without bodies; empty if it is gone
     /// Other instances may replay a purged or replaced response from memory for this long.
     std::chrono::milliseconds cached_for{0};
+    /// For a stale action: what the audit log says of an earlier try of the same action by the same actor.
+    enum class EarlierTry : std::uint8_t { none, applied, uncertain };
+    EarlierTry earlier_try = EarlierTry::none;
 };
+
+std::string_view to_string(ActionResult::EarlierTry earlier) noexcept;
 
 struct KeyRuleChange {
     std::string stored, accepted;  ///< digests; equal if there was nothing to accept
@@ -209,10 +225,11 @@ public:
     Result<RecordPage> list(const RecordFilter& filter) const;
     /// Counts up to 1,000 matches, for about a second at most. The filter's `cursor` and `limit` are ignored.
     Result<RecordCount> count(const RecordFilter& filter) const;
-    /// Finds records by key, request id, record id or the `instance` of a problem answer. The first call uses the
-    /// search index, and reads the open and the newest records. If it finds nothing, `next` may be set: pass it as
-    /// `cursor` to read the next part of the tables, for records that the index lacks. Records that only mention the
-    /// text come with `next` too, and may repeat on later pages.
+    /// Finds records by key, business field, request id, record id or the `instance` of a problem answer. The first
+    /// call uses the search index and reads the open records; without a match, it also reads the newest ones. The index
+    /// may lack records, so the result is complete only if `next` is empty. Pass it as `cursor` to read the next part
+    /// of the tables. Records may repeat on later pages. Those that only mention the text are left out of a page that
+    /// has a record of that name.
     Result<RecordPage> search(std::string_view text, std::string_view cursor = {}) const;
     /// Returns a record with its bodies. It finds what the first call of `search` finds, and what this Admin has listed
     /// or found recently.
@@ -221,6 +238,7 @@ public:
     Result<RecordPage> reindex(std::string_view cursor) const;
 
     /// Sets the outcome of an UNKNOWN record. `resolution.response` is what duplicates get; see `settled_response`.
+    /// A refusal cannot have an HTTP status below 400.
     /// With the `seen_status` of a finished step, it replaces that step's value while its request is unfinished. The
     /// outcome itself can change only if an operator had settled it, or for one of `RequestProgress::refused_undos`.
     /// With the `seen_status` of a record that `has_server_error`, it replaces that error, also in the lock service.
@@ -242,6 +260,7 @@ public:
     /// instance was last refused; else the one in the configuration. `action` needs no record. If an instance
     /// was refused because its configuration hides existing records, that change is accepted instead.
     Result<KeyRuleChange> accept_key_rule(const std::string& name, const Policy* policy, const Action& action) const;
+    /// The action of every correction is "correct", and its detail ends with the outcome.
     Result<std::vector<AuditEntry>> audit(const AuditQuery& query) const;
 
     /// Returns the fleet's figures for the last `range`, of one operation or of all.

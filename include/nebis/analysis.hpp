@@ -50,7 +50,8 @@ struct Stats {
     };
     /// These counts are estimates if an instance sees more than 1,000 duplicates a second, or many different keys.
     struct Caller {
-        std::string operation, caller;
+        std::string operation;  ///< empty if the duplicates are those of several operations
+        std::string caller;
         std::uint64_t duplicates = 0;
     };
     struct Key {

@@ -20,6 +20,9 @@ Result<RecordPage> list_briefly(const Admin& admin, const RecordFilter& filter);
 /// True if `text` is the record's key, id or own request id. `Admin::search` also returns records that only mention it.
 bool is_name_of(const RecordView& view, std::string_view text);
 
+/// True if `text` is the whole value of one of the record's business fields, in any case. 12.5 equals 12.50.
+bool is_field_of(const RecordView& view, std::string_view text);
+
 /// Fails with `rejected_input` "invalid" if no configuration, instance or record has an operation of this name.
 Result<void> check_operation_exists(const Admin& admin, const std::string& name);
 

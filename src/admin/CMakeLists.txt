@@ -9,7 +9,8 @@ nebis_core_part(admin
 nebis_core_part(bulk
     SOURCES action_rules.cpp bulk/apply.cpp bulk/asking.cpp bulk/candidates.cpp bulk/file_plan.cpp bulk/plan.cpp bulk/planner.cpp
             bulk/reconciliation.cpp bulk/balance.cpp bulk/explained.cpp bulk/statement.cpp
-            bulk/error_scope.cpp server_errors/count.cpp server_errors/settle.cpp)
+            bulk/error_scope.cpp server_errors/count.cpp server_errors/settle.cpp server_errors/correction.cpp
+            audit/earlier_try.cpp)
 nebis_core_part(bulk_formats
     SOURCES sheets/cells.cpp bulk/columns.cpp sheets/csv.cpp sheets/decoding.cpp bulk/json.cpp bulk/matcher.cpp bulk/mentions.cpp
             sheets/numbers.cpp bulk/response_builder.cpp sheets/sheet.cpp sheets/table.cpp sheets/workbook.cpp

@@ -92,6 +92,10 @@ Result<void> check_response(Admin::State& state, const runtime::OperationNote& o
 
 Result<Resolution> fit_to_program(Admin::State& state, const runtime::OperationNote& operation, Resolution resolution) {
     Response& response = resolution.response;
+    if (resolution.kind == Resolution::Kind::refused && response.status >= 100 && response.status < 400)
+        return invalid("a refusal cannot have the status " + std::to_string(response.status) +
+                           ", because clients would not see an error",
+                       "give a status from 400 to 599, or none for 422");
     // The program's own headers show that it has encoded the value itself.
     const auto is_own = [](const Header& header) { return header.name.starts_with("Nebis-"); };
     if (resolution.kind != Resolution::Kind::happened || std::ranges::any_of(response.headers, is_own))
@@ -144,9 +148,15 @@ Note lost_owner_note(const Record& record) {
         {.trace_id = record.trace_id, .version = record.version, .witness = "recovery", .kind = "lost-owner"});
 }
 
-SearchEntry settled_entry(const RecordView& view, const runtime::OperationNote& operation) {
-    const std::string request_id = view.request_id.empty() ? runtime::derived_request_id(view.record) : view.request_id;
-    return runtime::search_entry({view.record.trace_id, view.key, request_id, operation.info.retention.count()});
+void index_settled(Admin::State& state, const runtime::OperationNote& operation,
+                   std::span<const RecordView* const> views) {
+    std::vector<SearchEntry> entries;
+    const bool sealing = operation.sealed || state.core.context()->sealing->on();
+    for (const RecordView* view : views)
+        runtime::append_entries(entries, *view, operation.info.retention.count(), sealing);
+    if (entries.empty()) return;
+    (void)state.notes().client().run(
+        [&](AdminSession& session, Deadline deadline) { return runtime::add_all_entries(session, entries, deadline); });
 }
 
 std::string audit_result(const Error& error) {

@@ -4,6 +4,8 @@
 #include "admin/admin_state.hpp"
 #include "runtime/maintenance/record_actions.hpp"
 
+#include <span>
+
 /// What the actions on one record and on many have in common.
 namespace nebis::admin {
 
@@ -32,8 +34,9 @@ Result<bool> ensure_unknown(const runtime::RecordTarget& target, Record& record)
 /// The cause for a record that `ensure_unknown` has changed.
 Note lost_owner_note(const Record& record);
 
-/// The search entry of a settled record, for its new retention.
-SearchEntry settled_entry(const RecordView& view, const runtime::OperationNote& operation);
+/// Adds settled records to the search index for their new retention, if that is possible.
+void index_settled(Admin::State& state, const runtime::OperationNote& operation,
+                   std::span<const RecordView* const> views);
 
 /// The result in the audit log of an action that ended with this error.
 std::string audit_result(const Error& error);

@@ -3,6 +3,8 @@
 #include "admin/action_rules.hpp"
 #include "admin/actions_on_steps.hpp"
 #include "admin/audit/details.hpp"
+#include "admin/audit/earlier_try.hpp"
+#include "admin/server_errors/correction.hpp"
 #include "admin/server_errors/settle.hpp"
 #include "admin/step_records.hpp"
 #include "base/ascii.hpp"
@@ -13,6 +15,7 @@
 #include "runtime/reporting/place_note.hpp"
 #include "runtime/reporting/questions.hpp"
 
+#include <array>
 #include <thread>
 #include <utility>
 
@@ -110,7 +113,13 @@ public:
         if (trail.entry.result == "started") trail.end(*kind == Kind::done ? "done" : "stale");
 
         ActionResult result{*kind, std::nullopt, {}};
-        if (auto now = state.locate(fleet, record().trace_id); now && *now && !(*now)->view.archived) {
+        auto now = state.locate(fleet, record().trace_id);
+        if (*kind == Kind::stale) {
+            if (!now) return std::move(now).error();  // without a record, the result would say that it is gone
+            if (!given || !*now || has_given_response((*now)->view, action, *given))
+                result.earlier_try = find_earlier_try(state, action, found.view.id, verb, trail.entry.id);
+        }
+        if (now && *now && !(*now)->view.archived) {
             result.current = std::move((*now)->view);
             result.current->record.response.reset();
             result.current->record.request_body.clear();
@@ -123,19 +132,15 @@ public:
         return !action.seen_status && is_final(record().status) && record().status != RecordStatus::marked;
     }
 
-    void index() const {
-        const SearchEntry entry = settled_entry(found.view, operation);
-        (void)state.notes().client().run([&](AdminSession& session, Deadline deadline) {
-            return session.add_entries({&entry, 1}, deadline);
-        });
-    }
+    void index() const { index_settled(state, operation, std::array{&found.view}); }
 
     Admin::State& state;
     const Action& action;
     Fleet fleet;
     Located found;
     runtime::OperationNote operation;
-    std::string remark = {};  ///< for the audit entry
+    std::string remark = {};            ///< for the audit entry
+    const Resolution* given = nullptr;  ///< set for a settlement
 };
 
 Result<Kind> kind_of(const Result<bool>& applied) {
@@ -159,7 +164,7 @@ Result<ActionResult> settle_step_again(const Change& change, const Resolution& r
 }
 
 /// `replaced` describes the old response for the audit log.
-Result<ActionResult> replace_response(const Change& change, const Resolution& resolution, const std::string& replaced) {
+Result<ActionResult> replace_response(const Change& change, const Resolution& resolution, std::string_view replaced) {
     const auto& [view, table] = change.found;
     if (view.progress && resolution.kind == Resolution::Kind::did_not_happen) return runtime::steps_would_run_again();
     runtime::RecordTarget target = change.target();
@@ -174,6 +179,33 @@ Result<ActionResult> replace_response(const Change& change, const Resolution& re
     });
     if (result && result->kind == Kind::done) result->cached_for = change.operation.local_cache;
     return result;
+}
+
+/// True if the action is about a response that an operator may replace, and gives the outcome that the record has.
+Result<bool> is_correction(const Change& change, const Resolution& resolution) {
+    const RecordView& view = change.found.view;
+    const RecordStatus status = view.record.status;
+    if (!is_terminal(status) || change.action.seen_status != status ||
+        change.action.seen_version != view.record.version)
+        return false;
+    const bool keeps_outcome = runtime::settled_status(resolution.kind) == status;
+    if (view.parent || view.has_server_error()) return view.parent && keeps_outcome;
+    auto correctable = has_settled_response(change.state, view);
+    if (correctable && *correctable && !keeps_outcome)
+        return invalid("the record is settled, and only its response can be corrected",
+                       "give the same outcome; to let the request run again, purge the record");
+    return correctable;
+}
+
+/// Returns the outcome as it will be stored.
+Result<Resolution> checked_outcome(const Change& change, const Resolution& given, bool corrects) {
+    auto outcome = corrects ? complete_correction(change.found.view, change.action, given) : given;
+    if (!outcome) return outcome;
+    if (auto has_value = check_step_value(change.found.view, *outcome); !has_value) return std::move(has_value).error();
+    if (given.kind != Resolution::Kind::did_not_happen)
+        if (auto fits = check_response(change.state, change.operation, change.found.table, outcome->response); !fits)
+            return std::move(fits).error();
+    return fit_to_program(change.state, change.operation, *std::move(outcome));
 }
 
 Result<Kind> await_answer(Admin::State& state, const runtime::Question& question, AuditTrail& trail) {
@@ -225,12 +257,10 @@ Result<ActionResult> Admin::settle(const Action& action, const Resolution& resol
     if (!change) return change.error();
     if (resolution.kind == Resolution::Kind::did_not_happen && change->found.view.is_unfinished())
         return runtime::steps_would_run_again();
-    if (auto given = admin::check_step_value(change->found.view, resolution); !given) return std::move(given).error();
-    if (resolution.kind != Resolution::Kind::did_not_happen)
-        if (auto fits = admin::check_response(*state_, change->operation, change->found.table, resolution.response);
-            !fits)
-            return std::move(fits).error();
-    const auto outcome = admin::fit_to_program(*state_, change->operation, resolution);
+    change->given = &resolution;
+    const auto corrects = admin::is_correction(*change, resolution);
+    if (!corrects) return corrects.error();
+    const auto outcome = admin::checked_outcome(*change, resolution, *corrects);
     if (!outcome) return outcome.error();
     const RecordStatus status = change->record().status;
     // An action on a record that has changed is reported as stale.
@@ -242,14 +272,7 @@ Result<ActionResult> Admin::settle(const Action& action, const Resolution& resol
         return admin::settle_step_again(*change, *outcome);
     if (change->found.view.has_server_error() && action.seen_status == status)
         return admin::replace_response(*change, *outcome, admin::replaced_error_detail(change->found.view));
-    if (action.seen_status == status && action.seen_version == change->record().version) {
-        const auto correctable = admin::has_settled_response(*state_, change->found.view);
-        if (!correctable) return correctable.error();
-        if (*correctable && runtime::settled_status(resolution.kind) != status)
-            return admin::invalid("the record is settled, and only its response can be corrected",
-                                  "give the same outcome; to let the request run again, purge the record");
-        if (*correctable) return admin::replace_response(*change, *outcome, " with an operator's response");
-    }
+    if (*corrects) return admin::replace_response(*change, *outcome, admin::replaced_response_detail);
     return change->decide(runtime::audit_action(resolution.kind), [&](const Record& record, admin::AuditTrail&) {
         const auto settled = runtime::settle_record(change->target(), record, *outcome, action.reason);
         if (settled && *settled) change->index();
@@ -291,6 +314,10 @@ Result<ActionResult> Admin::acknowledge(const Action& action) const {
 
 Result<ActionResult> Admin::purge(const Action& action) const {
     const auto change = admin::Change::prepare(*state_, action);
+    if (!change && change.error().code() == "record-not-found")
+        if (const auto earlier = admin::find_earlier_try(*state_, action, action.record_id, "purge");
+            earlier != ActionResult::EarlierTry::none)
+            return ActionResult{ActionResult::Kind::stale, std::nullopt, {}, earlier};
     if (!change) return change.error();
     const auto needed = admin::is_needed_by_request(change->fleet, change->found.view);
     if (!needed) return needed.error();

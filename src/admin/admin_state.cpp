@@ -99,6 +99,7 @@ RecordView Fleet::view(Record record, const Table& table, bool archived) const {
     if (view.standing) return view;
     const auto operation = operations.find(view.record.operation);
     view.has_resolver = operation != operations.end() && operation->second.info.has_resolver;
+    if (operation != operations.end()) view.return_value = operation->second.return_value();
     const bool abandoned = runtime::lease_has_ended(view.record) && !is_atomic(view.record.operation);
     view.awaits_outcome = !archived && (abandoned || view.record.status == RecordStatus::unknown);
     if (view.progress) {
@@ -185,10 +186,8 @@ Result<admin::Fleet> Admin::State::survey() {
         fleet.operations[note.name] = runtime::OperationNote::read(note);
     for (const auto& operation : core.registry().list()) {
         runtime::OperationNote& note = fleet.operations[operation->stored_name];
-        note = runtime::OperationNote::of(settings, operation->settings, operation->warnings);
+        note = runtime::OperationNote::of(settings, *operation);
         if (operation->answers_questions()) note.info.has_resolver = true;
-        note.values = operation->values.form();
-        note.has_own_rows = operation->has_own_rows;
     }
     for (const auto& [name, note] : fleet.operations) add_tables(note);
 

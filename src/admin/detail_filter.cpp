@@ -5,6 +5,7 @@
 #include "base/ascii.hpp"
 #include "base/number.hpp"
 #include "payload/record_details.hpp"
+#include "runtime/reporting/record_notes.hpp"
 
 #include <algorithm>
 
@@ -74,7 +75,8 @@ bool DetailFilter::needs_details(const RecordView& view) const {
 bool DetailFilter::matches_request(const RecordView& view) const {
     const auto has_field = [&](const Header& wanted) {
         const auto found = std::ranges::find(view.fields, base::trim(wanted.name), &Header::name);
-        return found != view.fields.end() && found->value == base::trim(wanted.value);
+        return found != view.fields.end() &&
+               runtime::comparable_field(found->value) == runtime::comparable_field(base::trim(wanted.value));
     };
     return (!filter_->unsettled || view.awaits_outcome) && (!filter_->unfinished || view.is_unfinished()) &&
            (!filter_->standing || view.awaits_acknowledgement()) &&

@@ -126,6 +126,15 @@ std::string parent_json(const std::optional<StepParent>& parent) {
         .str();
 }
 
+std::string return_value_json(const std::optional<ReturnValue>& value) {
+    if (!value) return "null";
+    return JsonObject()
+        .flag("void", value->is_void)
+        .text("shape", value->shape)
+        .flag("has_status", value->has_status)
+        .str();
+}
+
 std::string with_counts(JsonObject json, const RequestCounts& counts) {
     return json.number("requests", counts.requests())
         .number("fresh", counts.fresh)
@@ -205,6 +214,7 @@ std::string to_json(const RecordView& view, bool bodies) {
         .flag("correctable", view.correctable)
         .flag("rows_missing", view.rows_missing)
         .raw("provider_key", text_or_null(has_provider_key, record.provider_key))
+        .raw("return_value", return_value_json(view.return_value))
         .raw("progress", progress_json(view.progress))
         .raw("parent", parent_json(view.parent))
         .raw("standing", standing_json(view))
@@ -215,12 +225,18 @@ std::string to_json(const RecordView& view, bool bodies) {
         .str();
 }
 
+std::string_view to_string(ActionResult::EarlierTry earlier) noexcept {
+    using enum ActionResult::EarlierTry;
+    return earlier == applied ? "applied" : earlier == uncertain ? "uncertain" : "none";
+}
+
 std::string to_json(const ActionResult& result) {
     constexpr const char* words[] = {"done", "stale", "undecided", "queued"};
     return JsonObject()
         .text("result", words[static_cast<int>(result.kind)])
         .raw("record", result.current ? to_json(*result.current) : "null")
         .number("cached_for_millis", result.cached_for.count())
+        .text("earlier_try", to_string(result.earlier_try))
         .str();
 }
 

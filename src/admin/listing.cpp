@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "admin/listing.hpp"
 
+#include "admin/audit/details.hpp"
 #include "base/ascii.hpp"
 #include "base/number.hpp"
 #include "config/key_names.hpp"
@@ -221,8 +222,10 @@ Result<std::vector<AuditEntry>> Admin::audit(const AuditQuery& query) const {
     if (!is_hex(query.before, 32)) return admin::invalid("the cursor is invalid");
     AuditQuery stored = query;
     std::ranges::transform(stored.record_id, stored.record_id.begin(), base::lower);
-    return state_->notes().client().run(
+    auto entries = state_->notes().client().run(
         [&](AdminSession& session, Deadline deadline) { return session.audit(stored, deadline); });
+    if (entries) std::ranges::for_each(*entries, admin::name_correction);
+    return entries;
 }
 
 }  // namespace nebis

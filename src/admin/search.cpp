@@ -15,6 +15,8 @@ namespace {
 
 constexpr std::size_t max_matches = 50;
 constexpr std::string_view archive_mark = "a";
+/// The cursor of a search that has not read the newest records yet.
+constexpr std::string_view start_mark = "s";
 
 /// What an operator has pasted, in each form that it may have been stored in.
 class SearchText {
@@ -35,6 +37,7 @@ public:
         if (!id_.empty()) all.push_back(runtime::id_tag(id_));
         return all;
     }
+    std::int64_t field_tag() const { return runtime::field_tag(forms_.back()); }
     const std::string& id() const noexcept { return id_; }
 
     bool matches(const RecordView& view) const {
@@ -43,6 +46,13 @@ public:
                           view.record.trace_id == form ||
                           (form.size() == 32 && runtime::derived_request_id(view.record) == form);
                });
+    }
+
+    bool is_field_of(const RecordView& view) const {
+        return std::ranges::any_of(view.fields, [&](const Header& field) {
+            return base::equal_ignoring_case(runtime::comparable_field(field.value),
+                                             runtime::comparable_field(forms_.back()));
+        });
     }
 
     /// Only whole words count, so that order 1 does not find order 10.
@@ -79,12 +89,16 @@ struct Matches {
     std::vector<std::string> trace_ids;
     std::string next;
     std::size_t scanned = 0;
-    std::vector<std::string> described = {};  ///< the trace ids of records that only mention the text
+    std::vector<std::string> with_field = {};  ///< the trace ids of records that may have the text as a business field
+    std::vector<std::string> described = {};   ///< and of those that only mention it
 
     void add(const SearchText& text, const RecordPage& page) {
         scanned += page.records.size();
         for (const RecordView& view : page.records) {
-            auto* const list = text.matches(view) ? &trace_ids : text.describes(view) ? &described : nullptr;
+            auto* const list = text.matches(view)       ? &trace_ids
+                               : text.is_field_of(view) ? &with_field
+                               : text.describes(view)   ? &described
+                                                        : nullptr;
             if (list && std::ranges::count(*list, view.record.trace_id) == 0) list->push_back(view.record.trace_id);
         }
     }
@@ -108,29 +122,64 @@ Result<Matches> first_matches(Admin::State& state, const Fleet& fleet, const Sea
 /// because a Redis store reads all its records for one page.
 Result<Matches> walked_matches(Admin::State& state, const Fleet& fleet, const SearchText& text, std::string_view cursor,
                                Matches matches = {}) {
-    auto page = walk(state, fleet, cursor, 500);
+    auto page = walk(state, fleet, cursor == start_mark ? "" : cursor, 500);
     if (!page) return std::move(page).error();
     matches.next = std::move(page->next);
     matches.add(text, *page);
     return matches;
 }
 
-/// The records that still exist, the newest first.
-Result<RecordPage> page_of(Admin::State& state, const Fleet& fleet, const std::vector<std::string>& trace_ids,
-                           std::size_t scanned) {
-    RecordPage page{{}, {}, scanned};
-    for (const std::string& trace_id : trace_ids) {
-        auto found = state.locate(fleet, trace_id);
-        if (!found) return std::move(found).error();
-        if (!*found) continue;
-        page.truncated = page.records.size() == max_matches;
-        if (page.truncated) break;
-        RecordView& view = page.records.emplace_back(std::move((*found)->view));
-        view.record.response.reset();
-        view.record.request_body.clear();
-    }
+/// The matches that still exist, the newest first. If there are too many, those of that name are kept.
+Result<RecordPage> page_of(Admin::State& state, const Fleet& fleet, const SearchText& text, const Matches& matches,
+                           bool with_described) {
+    RecordPage page{{}, matches.next, matches.scanned};
+    const auto add = [&](const std::vector<std::string>& trace_ids) -> Result<void> {
+        for (const std::string& trace_id : trace_ids) {
+            const auto is_it = [&](const RecordView& view) { return view.record.trace_id == trace_id; };
+            if (page.truncated || std::ranges::any_of(page.records, is_it)) continue;
+            auto found = state.locate(fleet, trace_id);
+            if (!found) return std::move(found).error();
+            // An entry outlives a purge, after which the key may belong to a request with other fields.
+            if (!*found || (&trace_ids == &matches.with_field && !text.is_field_of((*found)->view))) continue;
+            page.truncated = page.records.size() == max_matches;
+            if (page.truncated) break;
+            RecordView& view = page.records.emplace_back(std::move((*found)->view));
+            view.record.response.reset();
+            view.record.request_body.clear();
+        }
+        return {};
+    };
+    auto added = add(matches.trace_ids);
+    const bool has_named = !page.records.empty();
+    if (added) added = add(matches.with_field);
+    if (added && with_described && !has_named) added = add(matches.described);
+    if (!added) return std::move(added).error();
     std::ranges::sort(page.records, std::greater(), [](const RecordView& view) { return view.record.create_time; });
     return page;
+}
+
+/// What the index and the open records show. Only a record id is known to have no further match.
+Result<RecordPage> quick_page(Admin::State& state, const Fleet& fleet, const SearchText& text, Matches& matches) {
+    const std::int64_t tag = text.field_tag();
+    const auto with_field = indexed(state, fleet, {&tag, 1}, 4 * max_matches);
+    if (!with_field) return with_field.error();
+    matches.with_field.insert(matches.with_field.end(), with_field->begin(), with_field->end());
+    auto page = page_of(state, fleet, text, matches, false);
+    if (page && std::ranges::count(page->records, text.id(), &RecordView::id) == 0) page->next = start_mark;
+    return page;
+}
+
+/// The records of the page that the index has under their id or, with `by_field`, under their first business field.
+Result<std::vector<std::string>> indexed_already(Admin::State& state, const Fleet& fleet, const RecordPage& page,
+                                                 bool by_field) {
+    std::vector<std::int64_t> tags;
+    for (const RecordView& view : page.records) {
+        if (!by_field)
+            tags.push_back(runtime::id_tag(view.id));
+        else if (!view.fields.empty())
+            tags.push_back(runtime::field_tag(view.fields.front().value));
+    }
+    return indexed(state, fleet, tags, 20 * tags.size());
 }
 
 }  // namespace
@@ -197,19 +246,20 @@ Result<RecordPage> Admin::search(std::string_view text, std::string_view cursor)
     const admin::SearchText wanted(text);
     auto matches = cursor.empty() ? admin::first_matches(*state_, *fleet, wanted) : admin::Matches();
     if (!matches) return std::move(matches).error();
-    auto page = admin::page_of(*state_, *fleet, std::exchange(matches->trace_ids, {}), matches->scanned);
-    if (!page || !page->records.empty()) return page;
+    if (cursor.empty())
+        if (auto page = admin::quick_page(*state_, *fleet, wanted, *matches); !page || !page->records.empty())
+            return page;
 
+    matches->trace_ids.clear();
+    matches->with_field.clear();
     matches = admin::walked_matches(*state_, *fleet, wanted, cursor, *std::move(matches));
     if (!matches) return std::move(matches).error();
-    page = admin::page_of(*state_, *fleet, matches->trace_ids, matches->scanned);
-    if (!page || !page->records.empty()) return page;
-    page = admin::page_of(*state_, *fleet, matches->described, matches->scanned);
-    if (page) page->next = std::move(matches->next);
-    return page;
+    return admin::page_of(*state_, *fleet, wanted, *matches, true);
 }
 
 bool is_name_of(const RecordView& view, std::string_view text) { return admin::SearchText(text).matches(view); }
+
+bool is_field_of(const RecordView& view, std::string_view text) { return admin::SearchText(text).is_field_of(view); }
 
 Result<std::vector<std::string>> indexed_record_ids(const Admin& admin, std::string_view text) {
     const auto fleet = admin.state().fleet();
@@ -227,22 +277,22 @@ Result<RecordPage> Admin::reindex(std::string_view cursor) const {
     if (!fleet) return fleet.error();
     auto page = admin::walk(*state_, *fleet, cursor, 1'000);
     if (!page) return page;
-    std::vector<std::int64_t> tags;
-    for (const RecordView& view : page->records) tags.push_back(runtime::id_tag(view.id));
-    const auto known = admin::indexed(*state_, *fleet, tags, 20 * tags.size());
-    if (!known) return known.error();
+    const auto by_id = admin::indexed_already(*state_, *fleet, *page, false);
+    if (!by_id) return by_id.error();
+    const auto by_field = admin::indexed_already(*state_, *fleet, *page, true);
+    if (!by_field) return by_field.error();
+    const bool sealing = state_->core.context()->sealing->on();
     std::vector<SearchEntry> entries;
     for (const RecordView& view : std::exchange(page->records, {})) {
         const Record& record = view.record;
-        if (std::binary_search(known->begin(), known->end(), record.trace_id)) continue;
+        if (std::ranges::binary_search(sealing || view.fields.empty() ? *by_id : *by_field, record.trace_id)) continue;
         const std::int64_t left = is_final(record.status) ? std::max<std::int64_t>(0, record.expire_time - record.now)
                                                           : runtime::cause_retention.count();
-        const std::string request_id = view.request_id.empty() ? runtime::derived_request_id(record) : view.request_id;
-        entries.push_back(runtime::search_entry({record.trace_id, view.key, request_id, left}));
+        runtime::append_entries(entries, view, left, sealing);
     }
     if (entries.empty()) return page;
     const auto added = state_->notes().client().run(
-        [&](AdminSession& session, Deadline deadline) { return session.add_entries(entries, deadline); });
+        [&](AdminSession& session, Deadline deadline) { return runtime::add_all_entries(session, entries, deadline); });
     if (!added) return added.error();
     return page;
 }

@@ -133,16 +133,22 @@ Result<Stats> Admin::stats(std::chrono::milliseconds range, std::string_view ope
     stats.truncated = totals->truncated;
     for (StoreMillis time = stats.from; time <= stats.to; time += stats.step.count())
         stats.series.push_back({time, totals->steps[time]});
+    std::map<std::string, Stats::Caller> callers;
     for (const auto& [name, summary] : totals->operations) {
         stats.totals += summary.counts;
         stats.operations.push_back({name, summary.counts});
-        for (const auto& [caller, count] : summary.callers) stats.callers.push_back({name, caller, count});
+        for (const auto& [caller, count] : summary.callers) {
+            const auto [sum, is_first] = callers.try_emplace(caller, Stats::Caller{name, caller, 0});
+            if (!is_first) sum->second.operation.clear();
+            sum->second.duplicates += count;
+        }
         for (const auto& [would, count] : summary.observed) stats.observed.push_back({name, would, count});
         for (const auto& [key, count] : summary.keys)
             if (key.size() >= 16) stats.keys.push_back({name, key.substr(16), key.substr(0, 16), {}, count});
     }
     std::stable_sort(stats.operations.begin(), stats.operations.end(),
                      [](const auto& a, const auto& b) { return a.counts.requests() > b.counts.requests(); });
+    for (auto& [caller, sum] : callers) stats.callers.push_back(std::move(sum));
     admin::keep_top(stats.callers);
     admin::keep_top(stats.keys);
     if (auto added = admin::add_keys(*state_, *fleet, stats.keys); !added) return std::move(added).error();

@@ -11,10 +11,10 @@ namespace {
 constexpr std::size_t names_in_batch = 500;
 constexpr std::size_t max_unknowns = 1'000;
 
-/// Precedes the three texts of one `Names` in a batch.
+/// Precedes the texts of one `Names` in a batch.
 struct PackedHead {
     std::int64_t retention_millis;
-    std::uint16_t trace_id, key, request_id;
+    std::uint16_t trace_id, key, request_id, fields;
 };
 
 }  // namespace
@@ -28,8 +28,9 @@ void RecordFeed::append(const Names& names) noexcept {
     constexpr std::size_t max_key = 1'024;
     const std::string_view key = names.key.size() <= max_key ? names.key : std::string_view();
     const PackedHead head{names.retention_millis, static_cast<std::uint16_t>(names.trace_id.size()),
-                          static_cast<std::uint16_t>(key.size()), static_cast<std::uint16_t>(names.request_id.size())};
-    const std::size_t size = sizeof head + head.trace_id + head.key + head.request_id;
+                          static_cast<std::uint16_t>(key.size()), static_cast<std::uint16_t>(names.request_id.size()),
+                          static_cast<std::uint16_t>(names.fields.size())};
+    const std::size_t size = sizeof head + head.trace_id + head.key + head.request_id + head.fields;
     const std::lock_guard lock(mutex_);
     try {
         if (batches_.empty() || in_last_batch_ == names_in_batch) {
@@ -41,7 +42,8 @@ void RecordFeed::append(const Names& names) noexcept {
         batch.append(reinterpret_cast<const char*>(&head), sizeof head)
             .append(names.trace_id)
             .append(key)
-            .append(names.request_id);
+            .append(names.request_id)
+            .append(names.fields);
     } catch (const std::bad_alloc&) {
         return skipped_.add();
     }
@@ -69,7 +71,8 @@ std::vector<RecordFeed::Names> RecordFeed::unpack(std::string_view packed) {
     while (!packed.empty()) {
         PackedHead head{};
         std::memcpy(&head, take(sizeof head).data(), sizeof head);
-        all.push_back({take(head.trace_id), take(head.key), take(head.request_id), head.retention_millis});
+        all.push_back(
+            {take(head.trace_id), take(head.key), take(head.request_id), head.retention_millis, take(head.fields)});
     }
     return all;
 }

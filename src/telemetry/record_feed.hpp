@@ -22,6 +22,7 @@ public:
     struct Names {
         std::string_view trace_id, key, request_id;
         std::int64_t retention_millis = 0;
+        std::string_view fields = {};  ///< the business fields, as a record's line of details has them
     };
     /// What one `witness` knows about an UNKNOWN record.
     struct Unknown {

@@ -158,6 +158,8 @@ class Passwords(AdminTest):
             self.assertEqual((response.status, response.get("WWW-Authenticate")[:5]), (401, "Basic"))
         self.assertEqual([self.api.send("GET", path).status for path in PROBES], [200] * 3)
         self.assert_refused(eve.get("records"), 403, "forbidden", "no role")
+        self.assertRegex(eve.send("GET", "/", headers={"Accept": "text/html,*/*"}).body.decode(),
+                         "(?s)^Nebis cannot show this page: eve has no role.*dashboard.viewers")
         record = self.unknown("pay-1", api=bob)
         for action, members in (("settle", {"outcome": "happened"}), ("purge", {"status": "unknown"}), ("ask", {})):
             self.assert_refused(bob.act(record, action, **members), 403, "forbidden", "viewer")

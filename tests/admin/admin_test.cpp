@@ -201,6 +201,35 @@ TEST_F(AdminTest, ReadsTheTableForRecordsThatTheIndexLacks) {
     EXPECT_EQ(tool().show(view.id).value().record.response.value().body, "receipt");
 }
 
+TEST_F(AdminTest, FindsABusinessFieldByTheIndexUnlessItIsSealed) {
+    const std::string field = "operations.pay.business-fields.order=#body.order";
+    const std::string seal = "seal.keys.a.secret=" + std::string(40, 's');
+    const auto order = [](const std::string& key, const std::string& number) {
+        Request request = keyed(key);
+        request.body = R"({"order": ")" + number + R"("})";
+        return request;
+    };
+    const auto indexed_keys = [&](const std::string& text) {
+        const RecordPage page = tool({seal}).search(text).value();
+        std::vector<std::string> keys;
+        if (page.scanned == 0)
+            for (const RecordView& view : page.records) keys.push_back(view.key);
+        return keys;
+    };
+    serve({order("SO-7", "other"), order("refund", "SO-7")}, succeeds, {field});
+    serve({order("sealed", "SO-8")}, succeeds, {field, seal});
+    serve({order("older", "SO-9")}, succeeds, {field, "search.enabled=false"});
+    EXPECT_THAT(indexed_keys("SO-7"), ::testing::UnorderedElementsAre("SO-7", "refund"));
+    EXPECT_NE(tool().search("SO-7").value().next, "");
+    EXPECT_THAT(indexed_keys("SO-9"), ::testing::IsEmpty());
+
+    ASSERT_TRUE(tool().reindex({}));
+    EXPECT_THAT(indexed_keys("so-9"), ::testing::ElementsAre("older"));
+    ASSERT_TRUE(tool({seal}).reindex({}));
+    EXPECT_THAT(indexed_keys("SO-8"), ::testing::IsEmpty());
+    EXPECT_EQ(only(tool({seal}).search("SO-8")).key, "sealed");
+}
+
 TEST_F(AdminTest, WithoutTheSealKeyItShowsTheRecordButStoresNoResponse) {
     const std::vector<std::string> sealed{"seal.keys.a.secret=" + std::string(40, 's')};
     serve({keyed("done")}, succeeds, sealed);

@@ -6,7 +6,7 @@ import shlex
 import shutil
 from concurrent.futures import ThreadPoolExecutor
 
-from admin_support import NEBIS, ROOT, AdminTest, eventually, main
+from admin_support import NEBIS, ROOT, AdminTest, eventually, main, route
 
 
 class Settle(AdminTest):
@@ -31,6 +31,11 @@ class Settle(AdminTest):
                          ["anonymous", "api 127.0.0.1", "happened", "bank says", "done"])
 
     def test_refusal_is_replayed_and_is_no_success(self):
+        self.assert_refused(self.api.act(self.record, "settle", outcome="refused", status=200), 400, "invalid", "400")
+        for selection in [self.record["id"]], ["--all"]:
+            result = self.run_program(NEBIS, "records", "settle", *selection, "--refused", "--status", "302",
+                                      "--reason", "checked", "--yes")
+            self.assertIn("a refusal cannot have the status 302", result.stdout + result.stderr)
         self.assert_result(self.api.act(self.record, "settle", outcome="refused", body="declined"))
         retry = self.pay("pay-1")
         self.assertEqual((retry.status, retry.problem, retry.json()["detail"]), (422, "rejected", "declined"))
@@ -76,6 +81,33 @@ class Settle(AdminTest):
         own = eventually(lambda: (record := self.api.read(path))["status"] == "success" and record, "the response")
         self.assertFalse(own["correctable"])
         self.assert_refused(self.api.act(own, "settle", outcome="happened", corrects="success"), 409, "stale")
+
+    def test_a_correction_keeps_what_it_leaves_out(self):
+        self.assert_result(self.api.act(self.record, "settle", outcome="happened", status=201, body="<a>",
+                                        content_type="text/xml"))
+        correct = [NEBIS, "records", "settle", self.record["id"], "--happened", "--again", "--reason", "typo", "-y"]
+        self.assertIn("the stored response stays", self.run_program(*correct).stderr)
+        path = "records/" + self.record["id"]
+        for members, expected in [({"status": 202}, (202, b"<a>", "text/xml")),
+                                  ({"body": [1]}, (202, b"[1]", "application/json"))]:
+            self.assert_result(self.api.act(self.api.read(path), "settle", outcome="happened", corrects="success",
+                                            **members))
+            retry = self.pay("pay-1")
+            self.assertEqual((retry.status, retry.body, retry.get("Content-Type")), expected)
+        self.assertEqual(self.api.read(path)["cause"], self.record["cause"])
+        self.assertEqual([entry["action"] for entry in self.api.read("audit")["entries"]],
+                         ["correct", "correct", "happened"])
+
+    def test_a_repeat_was_already_applied_unless_its_response_differs(self):
+        def earlier_try(**members):
+            return self.api.act(self.record, "settle", **members).json()["earlier_try"]
+
+        self.assert_result(self.api.act(self.record, "settle", outcome="happened", body="paid"))
+        self.assertEqual([earlier_try(outcome="happened", body="paid"), earlier_try(outcome="happened", body="other"),
+                          earlier_try(outcome="did-not-happen")], ["applied", "none", "none"])
+        command = [NEBIS, "records", "settle", self.unknown("pay-2")["id"], "--did-not-happen", "--reason", "x", "-y"]
+        self.assertEqual(self.run_program(*command).returncode, 0)
+        self.assertIn("this was already applied", self.run_program(*command).stderr)
 
     def test_dry_run_and_bad_input_change_nothing(self):
         self.assert_result(self.api.act(self.record, "settle", outcome=" Happened", status=201.0, dry_run=True))
@@ -255,6 +287,34 @@ class Causes(AdminTest):
         [record] = eventually(lambda: self.api.read("records?status=unknown")["records"], "the recovery")
         self.assert_result(self.api.act(record, "ask"), "undecided")
         self.assertEqual(resolver.runs, 0)
+
+
+class Figures(AdminTest):
+    def test_a_caller_is_ranked_by_the_sum_of_its_operations(self):
+        self.start_admin(more_routes={name: route(f"/{name}", caller="users") for name in ("a", "b")},
+                         trusted_proxies=["127.0.0.1"], callers={"users": {"type": "trusted-header"}})
+        for user, target, duplicates in ("ada", "/a", 2), ("ada", "/b", 2), ("bob", "/a", 3):
+            for _ in range(1 + duplicates):
+                self.post("key", target=target, headers={"X-Forwarded-User": user})
+
+        def ranking(query):
+            return [(one["caller"], one["operation"], one["duplicates"]) for one in self.api.read(query)["callers"]]
+        eventually(lambda: ranking("stats") == [("ada", "", 4), ("bob", "a", 3)], "the sums")
+        self.assertEqual(ranking("stats?operation=a"), [("bob", "a", 3), ("ada", "a", 2)])
+
+    def test_an_operation_has_the_warnings_of_its_route(self):
+        def warnings(api):
+            return {one["name"]: "".join(one["warnings"]) for one in api.read("operations")["operations"]}
+
+        self.start_admin(pay={"caller": "api-key", "replay_cookies": True})
+        self.assertIn("cookies are stored without encryption", warnings(self.api)["pay"])
+        self.assertNotIn("cookies", warnings(self.api)["ship"])
+        other = self.start_dashboard("--data", "records.db")
+        eventually(lambda: "cookies" in warnings(other).get("pay", ""), "the announcement")
+        file = self.folder / "nebis.yaml"
+        file.write_text(re.sub(r'(replay.cookies\W+)true', r"\1false", file.read_text()))
+        self.assertTrue(self.gateway.reload())
+        eventually(lambda: "cookies" not in warnings(self.api)["pay"] + warnings(other)["pay"], "the warning to go")
 
 
 if __name__ == "__main__":

@@ -8,8 +8,10 @@
 //     transfer    transfer replaces charge
 //     declined    undoes only the reservation of the tea, and returns a 402
 //     own-rows    runs the operation book instead, which has rows and no steps, and prints its key for a provider
+//     typed       the same, and book declares its return value
 //     serve       sends no request, and runs until its input ends
 #include "../c_api/program.hpp"
+#include "nebis/operators.h"
 
 #include <csignal>
 #include <iostream>
@@ -95,6 +97,9 @@ struct Checkout {
     nebis_operation* register_booking() const {
         nebis_operation* const booking = operation("book", {"own-key=order"});
         must(nebis_declare_traits(booking, NEBIS_OWN_ROWS));
+        if (variant != "typed") return booking;
+        must(nebis_declare_values(booking, NEBIS_JSON_VALUE, nullptr, nullptr));
+        must(nebis_describe_values(booking, "Booking {number: String}", 0));
         return booking;
     }
 
@@ -108,7 +113,7 @@ struct Checkout {
     }
 
     void run(std::string_view order, std::string_view caller) {
-        const bool books = variant == "own-rows";
+        const bool books = variant == "own-rows" || variant == "typed";
         nebis_operation* const checkout = books ? register_booking() : register_all();
         if (variant == "serve") {
             std::cin.get();

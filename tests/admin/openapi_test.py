@@ -133,6 +133,7 @@ class OpenApi(Checkouts, AdminTest):
         self.call("records", 400, query="?limit=0")
         self.assertTrue(self.call("audit", query="?limit=2")["next"])
         self.assertTrue(self.call("audit/actions", query="?limit=2")["next"])
+        self.assertTrue(self.call("audit/actions", body={"text": "lost"})["actions"])
         self.call_step_routes()
         self.assertLessEqual({(*key, int(status)) for key, operation in OPERATIONS.items()
                               for status in operation["responses"] if status != "default"}, self.called)

@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
 """Settling and purging records in the dashboard."""
 import json
+import subprocess
 
-from page_support import ENTER, ESCAPE, TAB, PageTest, basic, eventually, main
+from page_support import ENTER, ESCAPE, ROOT, TAB, PageTest, basic, eventually, main
 
 MARKUP = "<img src=x onerror=alert(1)><script>alert(2)</script>"
 # The browser sends a dialog's close event with the next frame. This opens the next dialog before that.
@@ -11,6 +12,15 @@ const old = document.querySelector("dialog");
 old.addEventListener("close", () => setTimeout(done));
 byEscape ? old.requestClose() : old.querySelector("footer button").click();
 queueMicrotask(() => document.activeElement.click());"""
+
+LOSE_NEXT_REPLY = """const send = fetch;
+window.fetch = (url, options) => {
+  if (!/settle|purge/.test(url)) return send(url, options);
+  window.fetch = send;
+  return send(url, options).then(() => Promise.reject(new TypeError("the reply is lost")));
+}"""
+ERROR_IS_IN_VIEW = """const {top, bottom} = document.querySelector("dialog [role=alert]").getBoundingClientRect();
+return top >= 0 && bottom <= innerHeight"""
 
 
 class Actions(PageTest):
@@ -52,35 +62,104 @@ class Actions(PageTest):
         self.find("tr", "on the bank statement")
         self.assertRegex(self.text("tbody"), "(?s)did not happen.*no such payment.*Done.*happened.*statement.*Done")
 
-    def test_a_wrong_response_can_be_corrected(self):
-        self.start_admin()
+    def test_another_instance_on_postgresql_serves_a_correction(self):
+        def retry():
+            response = self.pay("pay-1")
+            return response.status, response.body
+
+        servers = self.spawn([ROOT / "tools/servers", "up", "--strict", "postgres"], text=True, stdin=subprocess.PIPE,
+                             stdout=subprocess.PIPE)
+        at = dict(line.split()[:2] for line in iter(servers.stdout.readline, "ready\n"))
+        store = {"url": f"postgres://app:app-secret@{at['postgres']}/postgres", "create_schema": True}
+        top = {"datasources": {"primary": store}, "local_cache_millis": 200}
+        first = self.start_admin(top=top)
+        self.start_admin(top=top)  # this one gets the requests
         record = self.unknown("pay-1")
-        self.assert_result(self.api.act(record, "settle", outcome="happened", body="piad"))
-        self.visit("records/" + record["id"])
+        self.visit("records/" + record["id"], first)
+        self.click("main button", "Happened")
+        self.paste("[name=status]", "201")
+        self.paste("[name=body]", "piad")
+        self.confirm("in the ledger")
+        self.find("h1", "Success")
+        self.assertEqual(retry(), (201, b"piad"))
+
         self.click("button", "Correct")
         self.find("dialog", "Replace the response")
         self.assertEqual(self.count("dialog [name=outcome]"), 0)
-        self.paste("[name=body]", "paid")
         self.confirm("a typing error")
-        self.find(".toast", "Settled as happened")
-        self.assertEqual(self.pay("pay-1").body, b"paid")
+        self.find("dialog [role=alert]", "the stored response stays")
+        self.assertEqual(retry(), (201, b"piad"))
+        self.paste("[name=body]", "paid")
+        self.press(TAB + TAB + ENTER)
+        self.find(".toast", "The response is corrected")
+        eventually(lambda: retry() == (201, b"paid"), "the other instance to serve the correction")
+        self.find("tr", "a typing error")
+        self.find(".card", record["cause"]["detail"])
+
+        self.click("main button", "Correct")
+        self.click("[name=remove]")
+        self.confirm("it has a card number")
+        eventually(lambda: self.pay("pay-1").status == 409, "the response to be removed")
+        self.assert_problem(self.pay("pay-1"), 409, "done-not-stored")
+        self.assert_runs(1)
+
+        self.assert_result(self.api.act(self.unknown("pay-2"), "settle", outcome="did-not-happen"))
+        self.go("audit")
+        self.paste("[name=text]", "pay-1")
+        self.assertEqual([row["action"] for row in self.export("nebis-audit.csv")], ["correct", "correct", "happened"])
+        eventually(lambda: self.texts("tbody strong") == ["Correct", "Correct", "Settle as happened"], "the entries")
+        self.assertEqual(self.address(), "#/audit")
+        self.choose("language", "zh")
+        self.find("td", "记录原为“成功”，应答由操作员填写；裁定为已生效")
+
+    def test_an_action_that_is_sent_again_was_already_applied(self):
+        self.start_admin()
+        self.visit("records/" + self.unknown("pay-1")["id"])
+        for button, status in ("Did not happen", "Unknown"), ("Purge", "Failed"):
+            self.find("h1", status)
+            self.browser.script(LOSE_NEXT_REPLY)
+            self.click("main button", button)
+            self.confirm("checked")
+            self.find("dialog", "may have been applied")
+            self.click("dialog [type=submit]")
+            self.find("dialog", "This was already applied.")
+            self.click("dialog footer button")
+
+    def test_an_error_scrolls_into_view(self):
+        self.start_admin()
+        self.unknown("pay-1")
+        self.resize(375, 600)
+        self.visit("unknown")
+        self.find("td button", "Was refused")
+        self.click("td button", "Happened")
+        self.find("[name=reason]:focus")
+        self.press("checked")
+        self.paste("[name=body]", "paid")
+        self.paste("[name=status]", "204")
+        self.browser.script('document.querySelector("dialog").scrollTo(0, 0)')
+        self.browser.script('document.querySelector("dialog form").requestSubmit()')
+        self.find("dialog [role=alert]", "cannot have a body")
+        self.assertTrue(self.browser.script(ERROR_IS_IN_VIEW))
 
     def test_a_refusal_and_a_purge(self):
         self.start_admin()
         self.visit("records/" + self.unknown("pay-1")["id"])
         self.click("main button", "Happened")
+        self.paste("[name=status]", "200")
+        self.paste("[name=body]", "paid")
         self.click("dialog label", "Was refused")
+        self.find("dialog", "is final")
         self.paste("[name=body]", "card declined")
         self.confirm("asked the bank")
         self.find("h1", "Rejected")
         retry = self.pay("pay-1")
         self.assertEqual((retry.status, retry.json()["detail"]), (422, "card declined"))
-        self.find("main", "Bodies are hidden")
+        self.find("main", "dashboard.show-bodies")
 
         self.click("main button", "Purge")
         self.find("dialog", "may happen twice")
         self.confirm("the customer has a new card")
-        self.find(".empty", "There is no such record")
+        self.find(".empty", "The record was not found")
         self.find("tr", "the customer has a new card")
         self.assert_fresh(self.pay("pay-1"))
 
@@ -234,13 +313,14 @@ class Actions(PageTest):
         self.find("dialog", "pay-2")
         wait_for_focus("[name=reason]")
         self.press(ESCAPE)
-        wait_for_focus("tr:last-child button:last-child")
+        wait_for_focus("tr:last-child button:nth-child(2)")
         self.press(ENTER)
         wait_for_focus("[name=reason]")
         self.press("ticket 12/3?" + ENTER)
         self.find(".toast", "Settled as did not happen")
         self.assertEqual([entry["reason"] for entry in self.api.read("audit")["entries"]], ["ticket 12/3?"])
         self.assert_fresh(self.pay("pay-2"))
+        wait_for_focus("main")
 
         self.press("/")
         wait_for_focus("#search")

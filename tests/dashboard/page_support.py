@@ -6,13 +6,13 @@ from pathlib import Path
 
 sys.path[:0] = [str(Path(__file__).resolve().parents[1] / folder) for folder in ("admin", "gateway")]
 
-from admin_support import ORDER_FIELD, AdminTest, basic, eventually, main  # noqa: E402
+from admin_support import ORDER_FIELD, ROOT, AdminTest, basic, eventually, main  # noqa: E402
 from chromium import start_chromium  # noqa: E402
 from receipt_service import RECEIPTS, Shop, committed  # noqa: E402
 from support import order  # noqa: E402
 
-__all__ = ["ENTER", "ESCAPE", "ORDER_FIELD", "RECEIPTS", "TAB", "PageTest", "Shop", "basic", "committed", "eventually",
-           "main", "order"]
+__all__ = ["ENTER", "ESCAPE", "ORDER_FIELD", "RECEIPTS", "ROOT", "TAB", "PageTest", "Shop", "basic", "committed",
+           "eventually", "main", "order"]
 
 TAB, ENTER, ESCAPE = "\ue004", "\ue007", "\ue00c"  # WebDriver's codes
 FIND = """const [selector, text] = arguments;
@@ -97,6 +97,10 @@ class PageTest(AdminTest):
     def press(self, keys):
         actions = [{"type": kind, "value": key} for key in keys for kind in ("keyDown", "keyUp")]
         self.browser.call("POST", "/actions", {"actions": [{"type": "key", "id": "keyboard", "actions": actions}]})
+
+    def point_at(self, selector):
+        move = {"type": "pointerMove", "origin": self.browser.script(FIND, selector, ""), "x": 0, "y": 0}
+        self.browser.call("POST", "/actions", {"actions": [{"type": "pointer", "id": "mouse", "actions": [move]}]})
 
     def paste(self, selector, text):
         self.click(selector)

@@ -179,21 +179,81 @@ class Pages(PageTest):
         self.find(".empty", "No record matches these filters")
         self.assertEqual(self.address(), "#/records?from=2020-01-01T20:00:00Z&to=2021-01-01T01:30:00.000Z")
 
-    def test_a_search_reads_the_rest_of_the_table_on_request(self):
-        self.start_admin(top={"search": {"enabled": False}})
-        self.pay("needle")
+    def test_a_search_reports_absence_only_after_the_whole_table(self):
+        self.start_admin(top={"search": {"enabled": False}}, pay=ORDER_FIELD)
+        self.pay("needle", b'{"order": "SO-7700"}')
         connection = self.connect()
-        for number in range(520):  # more than the first search reads
+        for number in range(1020):  # more than a search reads after its first match
             connection.send(order(f"hay-{number}", target="/pay")).response()
         self.visit("records")
         self.paste("#search", ' "needle" ')
         self.press(ENTER)
-        self.find(".empty", "No record matches")
-        self.click("button", "Search the rest of the table")
         self.click("td a", "needle")
         self.find("h1", "Success")
         self.browser.call("POST", "/back", {})
         self.find("tr", "needle")
+
+        self.pay("SO-7700")
+        self.go("records")
+        self.paste("#search", "SO-7700")
+        self.press(ENTER)
+        self.find("footer", "may match too")
+        self.assertEqual(self.texts(".row-link"), ["SO-7700"])
+        self.click("button", "Search the rest of the table")
+        eventually(lambda: self.texts(".row-link") == ["SO-7700", "needle"], "the key and the field")
+        self.browser.call("POST", "/refresh", {})
+        self.find("footer", "Other records may match too")
+        self.visit("records?found=none")
+        self.find(".empty", "Search again")
+
+    def test_an_export_has_the_filter_that_is_typed(self):
+        self.start_admin()
+        self.pay("pay-1")
+        self.answer(500)
+        self.pay("pay-2")
+        self.visit("records")
+        self.paste("[name=response_status]", "5xx")
+        self.assertEqual([(row["key"], row["status"]) for row in self.export("nebis-records.csv")],
+                         [("pay-2", "stored-error")])
+        self.paste("[name=field]", "order")
+        self.click("button", "Export CSV")
+        self.find(".empty", "The field filter is incomplete")
+        self.find("[name=field]:invalid:focus")
+        self.assertEqual(list(self.browser.downloads.glob("nebis-records*")), [])
+
+    def test_a_paused_list_says_so_and_notices_an_outage(self):
+        self.start_admin()
+        record = self.unknown("pay-1")
+        self.unknown("pay-2")
+        self.visit("unknown")
+        self.choose("refresh", "1")
+        self.point_at("td button")
+        self.find(".refresh-state", "mouse is on the list")
+        self.assert_result(self.api.act(record, "settle", outcome="did-not-happen"))
+        eventually(lambda: self.text(".counter") == "1", "the next refresh")
+        self.assertEqual(self.texts(".row-link"), ["pay-1", "pay-2"])
+        self.point_at("h1")
+        eventually(lambda: self.texts(".row-link") == ["pay-2"], "the list to refresh")
+
+        self.click("td input")
+        self.find(".refresh-state", "Paused while rows are selected")
+        self.paste("[name=contains]", "pay")
+        self.press(ENTER)
+        self.find(".refresh-state", "Paused: this filter")
+        self.gateway.stop()
+        self.find(".refresh-state [role=alert]", "The server does not answer")
+
+    def test_large_text_fits_a_phone(self):
+        self.start_with_traffic()
+        self.resize(375, 700)
+        self.visit()
+        self.browser.script('document.documentElement.style.fontSize = "200%"')
+        for route in (*ROUTES, "records/" + self.open_record["id"]):
+            self.go(route)
+            self.assertEqual(self.browser.script(TOO_WIDE), [], route)
+        self.click("main button", "Did not happen")
+        self.find("dialog")
+        self.assertEqual(self.browser.script(TOO_WIDE), [])
 
     def test_without_the_token_the_page_names_its_file(self):
         self.start_admin()

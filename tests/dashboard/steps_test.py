@@ -31,8 +31,23 @@ class Steps(Checkouts, PageTest):
         self.click("button", "Correct")
         self.paste("dialog [name=body]", "null")
         self.confirm("a typing error")
-        self.find("td", "Correct a step")
+        self.find("td strong", "Correct")
         self.assertEqual(self.check_out(config, "SO-1001"), (["points"], "done"))
+
+    def test_the_dialog_asks_for_the_return_value_of_a_method(self) -> None:
+        config = self.write_shop("shop.yaml", SQLITE)
+        self.check_out(config, "SO-1", variant="typed")
+        self.api = self.start_dashboard("--config", config)
+        self.visit("unknown")
+        self.click("td button", "Happened")
+        self.find("dialog .shape", "Booking {number: String}")
+        self.find("dialog", "Without a value, a retry fails with done-not-stored (409)")
+        self.assertEqual(self.count("[name=status], [name=contentType]"), 0)
+        self.click("dialog [name=rowsRepaired]")
+        self.paste("[name=body]", '{"number": "B-1"}')
+        self.confirm("on the statement")
+        self.find(".empty", "Nothing to settle")
+        self.assertEqual(self.check_out(config, "SO-1", variant="typed"), ([], "done"))
 
     def test_an_operator_confirms_the_rows_of_a_success(self) -> None:
         config = self.write_shop("shop.yaml", SQLITE)

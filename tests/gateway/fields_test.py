@@ -74,6 +74,7 @@ class Fields(GatewayTest):
         self.assertEqual({one["key"]: (one["fields"], one["response_status"]) for one in self.json("list")},
                          {"small": ({"order": "订单\t1\\"}, 201), "large": ({"order": "SO-2"}, 500)})
         self.assertEqual(self.keys("list", "--response-status", "409,5XX", "--caller", ADA), ["large"])
+        self.assertIn('"stored-error"', self.records("list", "-o", "csv").stdout)
         self.assertEqual(self.keys("list", "--field", "order=订单\t1\\"), ["small"])
 
     def test_find_takes_whole_words(self) -> None:
@@ -90,7 +91,11 @@ class Fields(GatewayTest):
         self.assertEqual(self.json("show", "SO-1")["key"], "field")
         self.records("show", "bob", code=1)
         self.pay("SO-1")
-        self.assertEqual(self.keys("find", "SO-1"), ["SO-1"])
+        self.assertEqual(self.keys("find", "SO-1"), ["SO-1", "field"])
+        self.assertEqual(self.json("show", "SO-1")["key"], "SO-1")
+        self.pay("decimal", order="12.5")
+        self.assertEqual([self.keys("list", "--field", f"order={text}") for text in ("12.50", "12.05", "012.5")],
+                         [["decimal"], [], []])
         for flag, value in (("--field", "order"), ("--caller", ""), ("--contains", " "), ("--response-status", "5x")):
             self.records("list", flag, value, code=2)
 

@@ -58,6 +58,9 @@ std::string describe_result(RecordAction verb, const RecordView& before, const s
 ExitCode report_stale(const Admin& admin, const Action& action, const ActionResult& result, bool purging,
                       bool correctable) {
     const auto& now = result.current;
+    if (result.earlier_try == ActionResult::EarlierTry::applied) print_note("nebis: this was already applied");
+    if (result.earlier_try == ActionResult::EarlierTry::uncertain)
+        print_note("nebis: an earlier try of this may have been applied");
     print_note("nebis: nothing was changed: the record " +
                (now ? "has the status '" + status_name(now->record.status) + "' and the version " +
                           std::to_string(now->record.version)
@@ -167,12 +170,23 @@ ExitCode settle_record(const Admin& admin, const bulk::Request& request, const A
         if (flags.did_not_happen)
             return "The next retry runs the request again. Be sure that the first one cannot still happen. "
                    "Nebis sends no retry itself, so have a webhook delivered again.";
+        const bool keeps_a_part = request.response.status.empty() || !request.response.body;
+        if (view.correctable && !view.has_server_error() && keeps_a_part)
+            return request.response.body == "" && !flags.refused
+                       ? "This removes the stored response."
+                       : "This replaces the parts of the stored response that you have given.";
+        if (view.return_value && !flags.refused && view.return_value->is_void) return "Retries succeed.";
+        if (view.return_value && !flags.refused && !response.tombstone)
+            return "Retries get the body as the method's return value.";
         if (response.tombstone) return "Retries learn that the request is done, but get no response.";
         return "Retries get status " + std::to_string(response.status) + " and a body of " +
                std::to_string(response.body.size()) + " bytes.";
     };
-    return act(admin, RecordAction::settle, request.selection.front(), flags, consequence,
-               [&](const Action& action) { return admin.settle(action, *resolution); });
+    return act(admin, RecordAction::settle, request.selection.front(), flags, consequence, [&](Action action) {
+        action.omits_status = request.response.status.empty();
+        action.omits_body = !request.response.body;
+        return admin.settle(action, *resolution);
+    });
 }
 
 ExitCode purge_record(const Admin& admin, const bulk::Request& request, const ActionFlags& flags) {

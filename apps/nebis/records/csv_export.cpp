@@ -37,9 +37,10 @@ std::string exported_line(const Row& row) {
 
 void CsvExport::add(const RecordView& view) {
     const Record& record = view.record;
+    const bool stores_error = record.status == RecordStatus::success && view.response_status >= 400;
     Row row{view.id,
             record.operation,
-            status_name(record.status),
+            stores_error ? "stored-error" : status_name(record.status),
             view.key,
             view.caller,
             view.tenant,

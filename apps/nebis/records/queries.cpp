@@ -124,7 +124,12 @@ ExitCode find_records(const Admin& admin, const LookupFlags& flags) {
         print_note("no record matches; `nebis records list --contains TEXT` also finds a part of a word");
     else
         print_records(found->records);
-    if (found->truncated) print_note("more records match; use `nebis records list --all` with --contains or --caller");
+    if (found->truncated)
+        print_note("more records match; use `nebis records list --all` with --contains or --caller");
+    else if (!found->next.empty())
+        print_note(
+            "older records that the search index lacks may match too; `nebis records list --all --contains TEXT` reads "
+            "them all");
     return found->records.empty() ? ExitCode::failed : ExitCode::done;
 }
 
@@ -249,8 +254,9 @@ void add_records(CLI::App& app, ExitCode& code) {
     const auto flags = std::make_shared<LookupFlags>();
     add_admin_command(*records, "find", "Find records by key, id, caller, path or business field", flags, &find_records,
                       code)
-        ->add_option("TEXT", flags->text,
-                     "A key, request id, key_hash or problem instance; else a caller, or words to look for")
+        ->add_option(
+            "TEXT", flags->text,
+            "A key, business field, request id, key_hash or problem instance; else a caller, or words to look for")
         ->required();
     CLI::App* const show =
         add_admin_command(*records, "show", "Show one record, and why it is unknown", flags, &show_record, code);

@@ -49,24 +49,36 @@ Result<RecordPage> search_everywhere(const Admin& admin, const std::string& text
         return is_name_of(view, text) || std::ranges::count(*indexed, view.id) > 0;
     };
     RecordPage all;
-    do {
-        const bool is_first_page = all.next.empty();
+    bool has_named = false, has_field = false;
+    for (bool is_first_page = true;; is_first_page = false) {
         auto page = admin.search(text, all.next);
         if (!page) return page;
-        if (std::ranges::any_of(page->records, is_named)) return page;
         for (RecordView& view : page->records) {
-            if (exact && std::ranges::count(view.fields, text, &Header::value) == 0) continue;
+            has_named = has_named || is_named(view);
+            has_field = has_field || is_field_of(view, text);
             if (std::ranges::count(all.records, view.id, &RecordView::id) == 0) all.records.push_back(std::move(view));
         }
+        std::erase_if(all.records, [&](const RecordView& view) {
+            if (is_named(view)) return false;
+            return exact ? has_named || std::ranges::count(view.fields, text, &Header::value) == 0
+                         : has_named && !is_field_of(view, text);
+        });
         all.next = std::move(page->next);
         all.truncated = (page->truncated && !exact) || all.records.size() > enough;
-        if (exact && is_first_page && all.records.empty() && !all.next.empty() && !may_read_whole_table())
+        // After a match, it also reads the newest records, which the index may not have yet.
+        const bool is_found =
+            (has_named || has_field) && !all.records.empty() && (!is_first_page || (exact && has_named));
+        if (is_found || all.next.empty() || all.truncated) break;
+        if (exact && is_first_page && all.records.empty() && !may_read_whole_table())
             return Error(ErrorKind::rejected_input, "the record was not found, but only a part of the table was read",
                          {}, "answer yes, or use `nebis records find`")
                 .with_code("search-incomplete");
         progress.advance(page->scanned);
-    } while (!all.next.empty() && !all.truncated);
-    all.records.resize(std::min(all.records.size(), enough));
+    }
+    if (all.records.size() > enough) {
+        std::ranges::stable_partition(all.records, is_named);
+        all.records.resize(enough);
+    }
     return all;
 }
 
@@ -207,6 +219,7 @@ std::vector<Row> record_rows(const RecordView& view) {
         add(open ? "why" : view.progress ? "was stopped" : "was unknown", cause->summary());
         add("detail", cause->detail);
     }
+    if (view.return_value) add("returns", view.return_value->is_void ? "nothing" : view.return_value->shape);
     if (view.rows_missing) add("rows", "its own transaction has rolled back, or may have; see --rows-repaired");
     add("request", view.method.empty() ? view.path : view.method + " " + view.path);
     add("request id", view.request_id);

@@ -83,7 +83,8 @@ ExitCode show_stats(const Admin& admin, const StatsFlags& flags) {
     const auto or_dash = [](const std::string& text) { return text.empty() ? "-" : text; };
     rows = {{"DUPLICATES", "OPERATION", "CALLER"}};
     for (const Stats::Caller& one : stats->callers)
-        rows.push_back({to_string(one.duplicates), one.operation, or_dash(one.caller)});
+        rows.push_back(
+            {to_string(one.duplicates), one.operation.empty() ? "(several)" : one.operation, or_dash(one.caller)});
     print_section(rows);
     rows = {{"DUPLICATES", "OPERATION", "RECORD", "CALLER", "KEY"}};
     for (const Stats::Key& one : stats->keys)

@@ -75,6 +75,14 @@ JNIEXPORT jlong Java_io_nebis_jni_Native_declareValues(JNIEnv* env, jclass, jlon
     });
 }
 
+JNIEXPORT void Java_io_nebis_jni_Native_describeValues(JNIEnv* env, jclass, jlong operation, jbyteArray packed,
+                                                       jboolean has_status) {
+    guarded(env, [&] {
+        Reader in(env, packed);
+        check(env, nebis_describe_values(from_handle<nebis_operation>(operation), in.name(), has_status));
+    });
+}
+
 JNIEXPORT jboolean Java_io_nebis_jni_Native_isHeld(JNIEnv* env, jclass, jlong operation, jbyteArray packed) {
     return guarded(env, [&]() -> jboolean {
         Reader in(env, packed);

@@ -1,4 +1,4 @@
-import type { Action, Progress, StoredRecord } from "../api/types";
+import { type Action, outcomes, type Progress, type StoredRecord } from "../api/types";
 import { t } from "../i18n";
 import { useShell } from "../lib/context";
 
@@ -19,7 +19,7 @@ export function settleActions(record: StoredRecord): Action[] {
   if (isCorrectable(record)) return [record.status === "rejected" ? "refused" : "happened"];
   if (record.has_server_error) return ["happened", record.progress ? "refused" : "did-not-happen"];
   if (!record.awaits_outcome) return [];
-  return record.has_resolver ? ["happened", "did-not-happen", "ask"] : ["happened", "did-not-happen"];
+  return record.has_resolver ? [...outcomes, "ask"] : [...outcomes];
 }
 
 /** Viewers get no buttons. The server checks the role too. */

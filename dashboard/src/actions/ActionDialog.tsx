@@ -20,23 +20,35 @@ import {
   takesResponse,
 } from "./Fields";
 import { RecordSummary } from "./RecordSummary";
-import { StaleReport } from "./StaleReport";
+import { StaleReport, staleVerdict } from "./StaleReport";
 
 const needsRows = (action: Action, record: StoredRecord) => action === "happened" && record.rows_missing;
 
-function send(action: Action, record: StoredRecord, reason: string, draft: ResponseDraft): Promise<ActionResult> {
+/** True if the action changes parts of a stored response, and not the outcome. */
+const correctsResponse = (action: Action, record: StoredRecord) =>
+  isCorrectable(record) && { success: "happened", rejected: "refused" }[record.status as string] === action;
+
+/** `draft` is null to remove the stored response. */
+function send(
+  action: Action,
+  record: StoredRecord,
+  reason: string,
+  draft: ResponseDraft | null,
+): Promise<ActionResult> {
   const path = `records/${record.id}`;
   const common = { version: record.version, reason };
   if (action === "acknowledge") return post(`${path}/acknowledge`, common);
   if (action === "ask") return post(`${path}/ask`, common);
   if (action === "accept-difference") return post(`${path}/accept`, common);
   if (action === "purge") return post(`${path}/purge`, { ...common, status: record.status });
-  const response = takesResponse(action) && {
-    status: draft.status ? Number(draft.status) : undefined,
-    body: draft.body || undefined,
-    content_type: (action === "happened" && draft.contentType.trim()) || undefined,
-    exception_type: (action === "refused" && draft.exceptionType.trim()) || undefined,
-  };
+  const response = !draft
+    ? { body: "" }
+    : takesResponse(action) && {
+        status: draft.status ? Number(draft.status) : undefined,
+        body: draft.body || undefined,
+        content_type: (action === "happened" && draft.contentType.trim()) || undefined,
+        exception_type: (action === "refused" && draft.exceptionType.trim()) || undefined,
+      };
   const corrects = record.has_server_error || isCorrectable(record) ? record.status : undefined;
   // The form cannot be sent before the operator has confirmed the rows.
   const rows_repaired = needsRows(action, record) || undefined;
@@ -45,9 +57,17 @@ function send(action: Action, record: StoredRecord, reason: string, draft: Respo
 
 const isOutcome = (action: Action): action is Outcome => outcomes.some((outcome) => outcome === action);
 
-function consequence(action: Action, { parent, progress }: StoredRecord): string {
+function consequenceOfOutcome(outcome: Outcome, record: StoredRecord): string {
+  const method = outcome === "happened" && record.return_value;
+  const follows = !method ? t.actions.follows[outcome] : method.void ? t.actions.followsVoid : t.actions.followsValue;
+  return [record.progress && t.steps.endsRequest, follows, t.actions.final].filter(Boolean).join(" ");
+}
+
+function consequence(action: Action, record: StoredRecord): string {
+  const { parent, progress } = record;
   if (parent && isOutcome(action)) return t.steps.follows[action];
-  if (progress && isOutcome(action)) return `${t.steps.endsRequest} ${t.actions.follows[action]}`;
+  if (correctsResponse(action, record)) return t.actions.followsCorrection;
+  if (isOutcome(action)) return consequenceOfOutcome(action, record);
   if (progress && action === "ask") return t.steps.follows.ask;
   if (progress?.purge_changes_keys && action === "purge") return `${t.actions.follows.purge} ${t.steps.newKeys}`;
   return t.actions.follows[action];
@@ -59,7 +79,7 @@ function describe(action: Action, record: StoredRecord, { result, cached_for_mil
   if (result === "undecided" && record.rows_missing) return t.actions.rows.undecided;
   if (result !== "done") return t.actions[result];
   const cached = cached_for_millis > 0 ? ` ${t.actions.cached(duration(cached_for_millis))}` : "";
-  return t.actions.done[action] + cached;
+  return (correctsResponse(action, record) ? t.actions.corrected : t.actions.done[action]) + cached;
 }
 
 interface ActionDialogProps {
@@ -73,6 +93,7 @@ export function ActionDialog({ initial, record, onClose }: ActionDialogProps) {
   const { notify } = useShell();
   const [action, setAction] = useState(initial);
   const [response, setResponse] = useState(emptyResponse);
+  const [removes, setRemoves] = useState(false);
   const [reason, setReason] = useState("");
   const [busy, setBusy] = useState(false);
   const [error, setError] = useState<ApiError>();
@@ -84,11 +105,11 @@ export function ActionDialog({ initial, record, onClose }: ActionDialogProps) {
     setBusy(true);
     setError(undefined);
     try {
-      notify(describe(action, record, await send(action, record, reason.trim(), response)));
+      notify(describe(action, record, await send(action, record, reason.trim(), removes ? null : response)));
       onClose();
     } catch (failure) {
       const error = asApiError(failure);
-      if (closed.current) notify(error.problem.code === "stale" ? t.stale.notApplied : explain(error).title);
+      if (closed.current) notify(error.problem.code === "stale" ? staleVerdict(error.problem) : explain(error).title);
       setError(error);
     }
     setBusy(false);
@@ -97,7 +118,7 @@ export function ActionDialog({ initial, record, onClose }: ActionDialogProps) {
 
   if (error?.problem.code === "stale" || error?.problem.code === "record-not-found") {
     return (
-      <Dialog title={t.stale.title} onClose={onClose}>
+      <Dialog title={error.problem.earlier_try === "applied" ? t.stale.appliedTitle : t.stale.title} onClose={onClose}>
         <StaleReport seen={record} problem={error.problem} onClose={onClose} />
       </Dialog>
     );
@@ -105,6 +126,7 @@ export function ActionDialog({ initial, record, onClose }: ActionDialogProps) {
 
   const settles = isOutcome(action);
   const keepsOutcome = settles && !record.parent && isCorrectable(record);
+  const hasStoredBody = correctsResponse(action, record) && record.response?.tombstone === false;
   const title = keepsOutcome ? t.actions.correctTitle : t.actions.titles[settles ? "settle" : action];
   const risky = action === "purge" || action === "did-not-happen" || action === "accept-difference";
   const uncertain =
@@ -125,7 +147,11 @@ export function ActionDialog({ initial, record, onClose }: ActionDialogProps) {
             legend={t.actions.outcome}
             options={outcomeOptions().filter(([outcome]) => !record.progress || outcome !== "did-not-happen")}
             value={action}
-            onChange={setAction}
+            onChange={(outcome) => {
+              setAction(outcome);
+              setResponse(emptyResponse);
+              setError(undefined);
+            }}
           />
         )}
         {action === "accept-difference" && <Text value={record.progress?.stop_reason ?? ""} block />}
@@ -137,22 +163,30 @@ export function ActionDialog({ initial, record, onClose }: ActionDialogProps) {
             t.actions.stillRunning}
         </Notice>
         {needsRows(action, record) && <RowsField />}
-        {takesResponse(action) && (
+        {takesResponse(action) && !removes && (
           <ResponseFields
             value={response}
             refusal={action === "refused"}
             step={record.parent !== null}
+            method={record.return_value}
+            storedStatus={hasStoredBody ? record.response?.status : undefined}
             onChange={setResponse}
           />
         )}
-        <ReasonField value={reason} focused={!takesResponse(initial)} onChange={setReason} />
+        {hasStoredBody && keepsOutcome && action === "happened" && !record.return_value?.void && (
+          <label class="inline-field">
+            <input type="checkbox" name="remove" checked={removes} onChange={() => setRemoves(!removes)} />
+            {t.actions.remove}
+          </label>
+        )}
+        <ReasonField value={reason} onChange={setReason} />
         {error && <ErrorNotice error={error} help={uncertain ? t.actions.uncertain : undefined} />}
         <footer class="controls">
           <button type="button" onClick={onClose}>
             {t.common.cancel}
           </button>
           <button type="submit" class={risky ? "primary danger" : "primary"} aria-disabled={busy}>
-            {t.actions.confirm[action]}
+            {keepsOutcome ? t.steps.correct : t.actions.confirm[action]}
           </button>
         </footer>
       </form>

@@ -1,5 +1,6 @@
-import { type Action, outcomes } from "../api/types";
+import { type Action, outcomes, type ReturnValue } from "../api/types";
 import { Notice } from "../components/States";
+import { Prose, Text } from "../components/Text";
 import { t } from "../i18n";
 
 export const takesResponse = (action: Action) => action === "happened" || action === "refused";
@@ -57,30 +58,48 @@ interface ResponseProps {
   template?: boolean;
   /** A step needs its value, and its refusal can have a type that the request catches. */
   step?: boolean;
+  /** Set if the record's program has declared its return value. */
+  method?: ReturnValue | null;
+  /** The status of the response that is being corrected. What is left empty then stays. */
+  storedStatus?: number;
   onChange: (value: ResponseDraft) => void;
 }
 
-export function ResponseFields({ value, refusal, template, step, onChange }: ResponseProps) {
+/** What a retry gets if the body is left empty. */
+function emptyBodyHint({ value, refusal, step, method, storedStatus }: ResponseProps): string {
+  if (storedStatus !== undefined) return t.actions.bodyStays;
+  if (refusal) return "";
+  if (step) return t.steps.valueHint;
+  if (value.status) return "";
+  return method ? t.actions.noValue : t.actions.noResponse;
+}
+
+export function ResponseFields(props: ResponseProps) {
+  const { value, refusal, template, step, storedStatus, onChange } = props;
+  const method = refusal ? null : props.method;
+  if (method?.void && !step) return null;
   const bind = (name: keyof ResponseDraft) => ({
     name,
     value: value[name],
     spellcheck: false,
     onInput: (event: { currentTarget: { value: string } }) => onChange({ ...value, [name]: event.currentTarget.value }),
   });
-  const status = { ...bind("status"), placeholder: refusal ? "422" : "200" };
+  const status = { ...bind("status"), placeholder: String(storedStatus ?? (refusal ? 422 : 200)) };
   return (
     <div class="response-fields">
-      <label class="field">
-        <span>{t.actions.status}</span>
-        {template ? <input {...status} /> : <input {...status} type="number" min={200} max={599} autofocus />}
-      </label>
+      {(!method || (method.has_status && !method.void)) && (
+        <label class="field">
+          <span>{t.actions.status}</span>
+          {template ? <input {...status} /> : <input {...status} type="number" min={refusal ? 400 : 200} max={599} />}
+        </label>
+      )}
       {refusal && step && (
         <label class="field">
           <span>{t.steps.exceptionType}</span>
           <input {...bind("exceptionType")} placeholder="com.shop.CardRefused" />
         </label>
       )}
-      {!refusal && (
+      {!refusal && !method && (
         <label class="field">
           <span>{t.actions.contentType}</span>
           <input {...bind("contentType")} placeholder={t.actions.guessed} />
@@ -88,16 +107,20 @@ export function ResponseFields({ value, refusal, template, step, onChange }: Res
       )}
       <label class="field">
         <span>
-          {refusal ? t.actions.message : t.actions.body}{" "}
+          {refusal ? t.actions.message : method ? t.actions.returnValue : t.actions.body}{" "}
           {(refusal || !step) && <span class="muted">{t.common.optional}</span>}
         </span>
+        {method?.shape && (
+          <small class="shape">
+            <Text value={method.shape} mono />
+          </small>
+        )}
         <textarea {...bind("body")} class="mono" rows={3} autocapitalize="off" />
         <small aria-live="polite">
-          {!refusal && step && `${t.steps.valueHint} `}
-          {!refusal && !step && !value.status && !value.body && t.actions.noResponse}
-          {!refusal && !template && isBrokenJson(value.body) && t.actions.notJson}
+          {!value.body && <Prose text={emptyBodyHint(props)} />}
+          {!refusal && !template && isBrokenJson(value.body) && (method ? t.actions.valueNotJson : t.actions.notJson)}
         </small>
-        {!refusal && !step && <small>{t.actions.methodValue}</small>}
+        {!refusal && !step && !method && storedStatus === undefined && <small>{t.actions.methodValue}</small>}
       </label>
     </div>
   );
@@ -118,11 +141,11 @@ export function RowsField() {
 
 interface ReasonProps {
   value: string;
-  focused: boolean;
+  focused?: boolean;
   onChange: (value: string) => void;
 }
 
-export function ReasonField({ value, focused, onChange }: ReasonProps) {
+export function ReasonField({ value, focused = true, onChange }: ReasonProps) {
   return (
     <label class="field">
       <span>{t.actions.reason}</span>

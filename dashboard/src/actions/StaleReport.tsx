@@ -8,6 +8,8 @@ import { Text, Timestamp } from "../components/Text";
 import { t } from "../i18n";
 import { recordHref } from "../lib/route";
 
+const tones = { none: "bad", applied: "good", uncertain: "warning" } as const;
+
 function Changes({ seen, now }: { seen: StoredRecord; now?: StoredRecord | null }) {
   const fields = (["status", "attempts", "version", "updated"] as const).filter((field) =>
     now ? now[field] !== seen[field] : field === "status",
@@ -50,19 +52,25 @@ function LastAction({ entry }: { entry: AuditEntry }) {
   );
 }
 
+/** The first try of an action whose reply was lost makes the second one stale. */
+export function staleVerdict({ earlier_try }: Problem): string {
+  if (earlier_try === "applied") return t.stale.applied;
+  return earlier_try === "uncertain" ? t.stale.perhapsApplied : t.stale.notApplied;
+}
+
 /** Explains a 409: what has changed since the operator loaded the record, and who changed it. */
 export function StaleReport({ seen, problem, onClose }: { seen: StoredRecord; problem: Problem; onClose: () => void }) {
   const link = useRef<HTMLAnchorElement>(null);
   useLayoutEffect(() => link.current?.focus({ preventScroll: true }), []);
-  const last = problem.last_action;
+  const { last_action: last, earlier_try: earlier = "none" } = problem;
   return (
     <div class="dialog-body">
-      <Notice tone="bad">{t.stale.notApplied}</Notice>
+      <Notice tone={tones[earlier]}>{staleVerdict(problem)}</Notice>
       <div class="card">
         <Changes seen={seen} now={problem.record} />
       </div>
       {last && last.version >= seen.version && <LastAction entry={last} />}
-      {last !== undefined && (last?.version ?? -1) < seen.version && <p>{t.stale.noOperator}</p>}
+      {earlier === "none" && last !== undefined && (last?.version ?? -1) < seen.version && <p>{t.stale.noOperator}</p>}
       <footer class="controls">
         <button onClick={onClose}>{t.common.close}</button>
         <a ref={link} class="button primary" href={recordHref(seen.id)} onClick={onClose}>

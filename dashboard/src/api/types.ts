@@ -76,6 +76,13 @@ export interface Standing {
   effects: { step: string; item: string; key: string }[];
 }
 
+/** What the retries of a method get in place of a response. */
+export interface ReturnValue {
+  void: boolean;
+  shape: string;
+  has_status: boolean;
+}
+
 export interface StoredRecord {
   id: string;
   operation: string;
@@ -111,6 +118,7 @@ export interface StoredRecord {
   /** The method's own transaction has rolled back, or may have. */
   rows_missing: boolean;
   provider_key: string | null;
+  return_value: ReturnValue | null;
   /** Set for a request with steps. */
   progress: Progress | null;
   /** Set for a step. */
@@ -204,6 +212,7 @@ export interface Stats {
   totals: Counts;
   series: (Counts & { time: string })[];
   operations: (Counts & { operation: string })[];
+  /** The operation is empty for the sum of several. */
   callers: { operation: string; caller: string; duplicates: number }[];
   keys: { operation: string; caller: string; record_id: string; key: string | null; duplicates: number }[];
   anomalies: Anomaly[];
@@ -264,4 +273,5 @@ export interface Problem {
   /** With the code "stale": the record as it is now, and the last action that was done on it. */
   record?: StoredRecord | null;
   last_action?: AuditEntry | null;
+  earlier_try?: "none" | "applied" | "uncertain";
 }

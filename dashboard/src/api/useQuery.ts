@@ -21,17 +21,19 @@ export function onRefresh(listener: () => void) {
   return () => refreshes.removeEventListener("refresh", listener);
 }
 
-const paused = () => document.hidden || document.querySelector("dialog[open], .selection") !== null;
+const isCovered = () => document.hidden || document.querySelector("dialog[open]") !== null;
+const never = () => false;
 
 /**
  * Loads `path` and, if `live`, again at the chosen interval. That pauses in a hidden tab, under a dialog, and while
- * rows are selected. A number for `live` is the shortest interval, in seconds.
- * `load` must be the same function in every render.
+ * `isHeld`. A number for `live` is the shortest interval, in seconds.
+ * `load` and `isHeld` must be the same functions in every render.
  */
 export function useQuery<T>(
   path: string,
   live: boolean | number = true,
   load: (path: string) => Promise<T> = get,
+  isHeld: () => boolean = never,
 ): Query<T> {
   const [state, setState] = useState<Query<T> & { path: string }>({ path });
   const chosen = live ? Number(preferences.refresh) : 0;
@@ -40,6 +42,7 @@ export function useQuery<T>(
   useEffect(() => {
     let latest = 0;
     let timer: number | undefined;
+    const paused = () => isCovered() || isHeld();
 
     function schedule() {
       if (seconds > 0) timer = setTimeout(() => (paused() ? schedule() : refresh()), seconds * 1000);
@@ -77,7 +80,7 @@ export function useQuery<T>(
       stopListening();
       document.removeEventListener("visibilitychange", resume);
     };
-  }, [path, seconds, load]);
+  }, [path, seconds, load, isHeld]);
 
   return state.path === path ? state : {};
 }

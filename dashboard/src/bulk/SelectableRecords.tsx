@@ -1,6 +1,8 @@
+import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import type { Verb } from "../api/bulk";
 import type { RecordFilter, StoredRecord } from "../api/types";
+import { RefreshState } from "../components/RefreshState";
 import { type Column, Table } from "../components/Table";
 import { t } from "../i18n";
 import { useShell } from "../lib/context";
@@ -14,14 +16,45 @@ interface SelectableProps {
   columns: (Column<StoredRecord> | false)[];
   /** The filter of the list, if it may match more than `records`. */
   filter?: RecordFilter;
+  /** Whether the list would refresh by itself. Search results have no such state. */
+  live?: boolean;
+}
+
+/** The list pauses under the mouse, so that a click never meets a row that has just moved there. */
+function PausingTable({
+  live,
+  selecting,
+  children,
+}: {
+  live?: boolean;
+  selecting: boolean;
+  children: ComponentChildren;
+}) {
+  const [pointed, setPointed] = useState(false);
+  if (live === undefined) return <>{children}</>;
+  return (
+    <>
+      <RefreshState pause={!live ? "filter" : selecting ? "selection" : pointed ? "pointer" : undefined} />
+      <div
+        onPointerMove={({ pointerType }) => setPointed(pointerType === "mouse")}
+        onPointerLeave={() => setPointed(false)}
+      >
+        {children}
+      </div>
+    </>
+  );
 }
 
 /** A table in which an operator can select rows, or all matches, and act on them. */
-export function SelectableRecords({ records, columns, filter }: SelectableProps) {
+export function SelectableRecords({ records, columns, filter, live }: SelectableProps) {
   const { session, startBulk } = useShell();
   const [selection, setSelection] = useState<string[] | "all-matches">([]);
   if (session.role !== "operator" || records.some(({ archived }) => archived))
-    return <Table rows={records} rowKey={rowKey} columns={columns} />;
+    return (
+      <PausingTable live={live} selecting={false}>
+        <Table rows={records} rowKey={rowKey} columns={columns} />
+      </PausingTable>
+    );
 
   const selected = records.filter((record) => selection === "all-matches" || selection.includes(rowKey(record)));
   const matches = selection === "all-matches" && filter;
@@ -60,7 +93,9 @@ export function SelectableRecords({ records, columns, filter }: SelectableProps)
   };
   return (
     <>
-      <Table rows={records} rowKey={rowKey} columns={[checkboxes, ...columns]} />
+      <PausingTable live={live} selecting={selected.length > 0}>
+        <Table rows={records} rowKey={rowKey} columns={[checkboxes, ...columns]} />
+      </PausingTable>
       {selected.length > 0 && (
         <div class="selection controls">
           <strong role="status">{matches ? t.bulk.allSelected : t.bulk.selected(count(selected.length))}</strong>

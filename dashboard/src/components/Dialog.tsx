@@ -18,6 +18,7 @@ export function Dialog({ title, wide, locked, onClose, children }: DialogProps) 
   useLayoutEffect(() => {
     const dialog = element.current;
     dialog?.showModal();
+    dialog?.scrollTo(0, 0); // the focus may be in its last field
     return () => dialog?.close(); // returns the focus to where it was
   }, []);
 

@@ -3,6 +3,7 @@ import { asApiError } from "../api/client";
 import { t } from "../i18n";
 import { useShell } from "../lib/context";
 import { count } from "../lib/format";
+import { applyTypedFilters } from "./Filters";
 import { Icon } from "./Icon";
 import { explain } from "./States";
 
@@ -22,18 +23,23 @@ export function ExportButton<Page extends { next: string | null }, Row>(props: E
   const left = useRef(false);
   useLayoutEffect(() => () => void (left.current = true), []);
 
+  const latest = useRef(props);
+  useLayoutEffect(() => void (latest.current = props));
+
   async function run() {
+    if (!(await applyTypedFilters())) return;
+    const { load, rowsOf, save } = latest.current;
     const rows: Row[] = [];
     let cursor: string | undefined;
     try {
       do {
         setProgress(rows.length);
-        const page = await props.load(cursor, Math.min(500, mostRows - rows.length));
+        const page = await load(cursor, Math.min(500, mostRows - rows.length));
         if (left.current) return;
-        rows.push(...props.rowsOf(page));
+        rows.push(...rowsOf(page));
         cursor = page.next ?? undefined;
       } while (cursor && rows.length < mostRows);
-      props.save(rows);
+      save(rows);
       notify((cursor ? t.common.exportCut : t.common.exported)(count(rows.length)));
     } catch (error) {
       notify(explain(asApiError(error)).title);

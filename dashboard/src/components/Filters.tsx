@@ -37,6 +37,16 @@ interface TextFilterProps {
   onChange: (value: string) => void;
 }
 
+export const fieldPattern = "[^=]+=.+";
+
+/** Applies what is still being typed, and waits for the page to show it. Returns false if a filter is invalid. */
+export async function applyTypedFilters(): Promise<boolean> {
+  // On a touch screen, a tap on a button may leave the focus in the field.
+  if (document.activeElement instanceof HTMLInputElement) document.activeElement.blur();
+  await new Promise((resolve) => setTimeout(resolve));
+  return document.querySelector<HTMLInputElement>("main input:invalid")?.reportValidity() ?? true;
+}
+
 /** Applies on Enter, on leaving the field, and as soon as it is emptied. */
 export function TextFilter({ name, label, value = "", onChange }: TextFilterProps) {
   const field = useRef<HTMLInputElement>(null);
@@ -57,8 +67,8 @@ export function TextFilter({ name, label, value = "", onChange }: TextFilterProp
       onInput={({ currentTarget: input }) => {
         if (!input.value) onChange("");
       }}
-      {...(name === "field" && { pattern: "[^=]+=.*", title: label })}
-      onChange={({ currentTarget: input }) => input.reportValidity() && onChange(input.value.trim())}
+      {...(name === "field" && { pattern: fieldPattern, title: label })}
+      onChange={({ currentTarget: input }) => onChange(input.value.trim())}
     />
   );
 }

@@ -1,4 +1,5 @@
 import type { ComponentChildren } from "preact";
+import { useLayoutEffect, useRef } from "preact/hooks";
 import type { ApiError } from "../api/client";
 import { type Query, refreshAll } from "../api/useQuery";
 import { t, translated } from "../i18n";
@@ -69,11 +70,18 @@ function ServerMessage({ error: { status, problem } }: { error: ApiError }) {
 
 export function ErrorNotice({ error, help }: { error: ApiError; help?: string }) {
   const explanation = explain(error);
+  const element = useRef<HTMLDivElement>(null);
+  // Outside a dialog, an error comes from a refresh, which must not move the page.
+  useLayoutEffect(() => {
+    if (element.current?.closest("dialog")) element.current.scrollIntoView({ block: "center" });
+  }, [error]);
   return (
-    <Notice tone="bad" title={explanation.title}>
-      <Prose text={help ?? explanation.help} />
-      <ServerMessage error={error} />
-    </Notice>
+    <div ref={element}>
+      <Notice tone="bad" title={explanation.title}>
+        <Prose text={help ?? explanation.help} />
+        <ServerMessage error={error} />
+      </Notice>
+    </div>
   );
 }
 

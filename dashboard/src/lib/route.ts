@@ -24,6 +24,8 @@ export function changedHref(changes: Parameters): string {
 
 export function setFilters(changes: Parameters) {
   location.hash = changedHref(changes);
+  // The browser's own event may come after the click that has ended the typing.
+  dispatchEvent(new Event("filterchange"));
 }
 
 export function useRoute(): Route {
@@ -31,7 +33,11 @@ export function useRoute(): Route {
   useLayoutEffect(() => {
     const changed = () => setRoute(current());
     addEventListener("hashchange", changed);
-    return () => removeEventListener("hashchange", changed);
+    addEventListener("filterchange", changed);
+    return () => {
+      removeEventListener("hashchange", changed);
+      removeEventListener("filterchange", changed);
+    };
   }, []);
   return route;
 }

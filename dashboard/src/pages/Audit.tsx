@@ -1,4 +1,5 @@
-import { get, type Parameters, withQuery } from "../api/client";
+import { useState } from "preact/hooks";
+import { get, type Parameters, post, withQuery } from "../api/client";
 import type { AuditAction, AuditPage } from "../api/types";
 import { useQuery } from "../api/useQuery";
 import { asAction, AuditTable } from "../components/AuditTable";
@@ -29,19 +30,45 @@ async function loadEntries({ record, before, oldest = "", cursor, limit }: Param
 async function loadActions(request: string): Promise<Actions> {
   const query = JSON.parse(request) as Parameters;
   const { record, oldest, text, action, cursor } = query;
-  if (!record && !oldest) return get<Actions>(withQuery("audit/actions", { text, action, cursor }));
+  if (!record && !oldest) return post<Actions>("audit/actions", { text, action, cursor });
   const { entries, next } = await loadEntries(query);
   return { actions: entries.map(asAction), next };
 }
 
-export function Audit({ query }: { query: Parameters }) {
-  const { record, oldest, text, action = "", cursor } = query;
+/** The entries of the actions that the list shows for this query. */
+async function loadExport(query: Parameters): Promise<AuditPage> {
+  if (query.record || query.oldest || !(query.text || query.action)) return loadEntries(query);
+  const { actions, next } = await loadActions(JSON.stringify(query));
+  const entries = [];
+  for (const action of actions) {
+    let page: AuditPage = { entries: [action.newest], next: action.entries > 1 ? action.newest.id : null };
+    entries.push(...page.entries);
+    while (page.next) {
+      page = await loadEntries({ oldest: action.oldest_id, cursor: page.next, limit: "500" });
+      entries.push(...page.entries);
+    }
+  }
+  return { entries, next };
+}
+
+/** The text may be a key, so it stays out of the address. It outlives the page, for the way back from a record. */
+let rememberedText = "";
+
+function rememberText(text: string) {
+  rememberedText = text;
+  setFilters({}); // back to the first page
+}
+
+export function Audit({ query: address }: { query: Parameters }) {
+  const [text, setText] = useState(rememberedText);
+  const query: Parameters = { ...address, text };
+  const { record, oldest, action = "", cursor } = query;
   const page = useQuery(JSON.stringify(query), 30, loadActions);
   return (
     <>
       <PageHeader {...t.pages.audit}>
         <ExportButton
-          load={(cursor, limit) => loadEntries({ ...query, cursor, limit: String(limit) })}
+          load={(cursor, limit) => loadExport({ ...query, cursor, limit: String(limit) })}
           rowsOf={(page: AuditPage) => page.entries}
           save={(rows) => downloadCsv("nebis-audit.csv", exported, rows)}
         />
@@ -53,7 +80,15 @@ export function Audit({ query }: { query: Parameters }) {
         </Notice>
       ) : (
         <div class="controls">
-          <TextFilter name="text" label={t.audit.filter} value={text} onChange={(text) => setFilters({ text })} />
+          <TextFilter
+            name="text"
+            label={t.audit.filter}
+            value={text}
+            onChange={(text) => {
+              setText(text);
+              rememberText(text);
+            }}
+          />
           <Select
             name="action"
             label={t.audit.action}
@@ -69,7 +104,11 @@ export function Audit({ query }: { query: Parameters }) {
             {actions.length > 0 ? (
               <AuditTable actions={actions} withRecord />
             ) : Boolean(text) || action ? (
-              <Empty icon="search" title={next ? t.records.noMatchYet : t.audit.noMatch} />
+              <Empty
+                icon="search"
+                title={next ? t.records.noMatchYet : t.audit.noMatch}
+                help={text && t.audit.noMatchHelp}
+              />
             ) : (
               <Empty icon="audit" title={t.audit.empty} help={t.audit.emptyHelp} />
             )}

@@ -54,7 +54,7 @@ function Rankings({ stats }: { stats: Stats }) {
   const callers = stats.callers.map(({ operation, caller, duplicates }) => ({
     id: `${operation} ${caller}`,
     name: <Caller value={caller} />,
-    note: <Text value={operation} />,
+    note: operation ? <Text value={operation} /> : t.duplicates.severalOperations,
     duplicates,
   }));
   const keys = stats.keys.map(({ operation, caller, record_id, key, duplicates }) => ({

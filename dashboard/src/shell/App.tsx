@@ -46,7 +46,24 @@ function usePageChange(route: Route) {
     scrollTo(0, 0);
     main.current?.focus({ preventScroll: true });
   }, [route.path, route.query.cursor]);
+  useEffect(() => keepFocus(main), []);
   return main;
+}
+
+/** Moves the focus to the page when its element goes, such as the button of a row that was settled. */
+function keepFocus(main: { current: HTMLElement | null }) {
+  let focused: EventTarget | null = null;
+  const remember = (event: FocusEvent) => void (focused = event.target);
+  const observer = new MutationObserver(() => {
+    const isLost = focused instanceof Node && !focused.isConnected && document.activeElement === document.body;
+    if (isLost) main.current?.focus({ preventScroll: true });
+  });
+  addEventListener("focusin", remember);
+  observer.observe(document.body, { childList: true, subtree: true });
+  return () => {
+    removeEventListener("focusin", remember);
+    observer.disconnect();
+  };
 }
 
 function Footer({ version, showHelp }: { version: string; showHelp: () => void }) {

@@ -27,7 +27,8 @@ struct Routing {
     std::string default_routes;   ///< those of a gateway that is configured without any
     std::string installation;     ///< equal for two starts only if they are certainly of the same gateway
     std::string fallback;         ///< the operation that takes what the configured routes leave; empty if there is none
-    std::map<std::string, std::string> served_by;  ///< for each operation, a description of its upstream
+    std::map<std::string, std::string> served_by;              ///< for each operation, a description of its upstream
+    std::map<std::string, std::vector<std::string>> warnings;  ///< for each operation; operators see them
     std::function<std::vector<RouteMove>(std::string_view earlier_routes)> moves_since;
 };
 

@@ -6,6 +6,7 @@
 
 #include <string>
 #include <string_view>
+#include <utility>
 
 /// For a correction and a resolver's answer, only the end of an audit entry's `detail` names the outcome. That makes
 /// these texts a stored format.
@@ -14,6 +15,15 @@ namespace nebis::admin {
 /// Is appended to the detail of a correction.
 inline std::string corrected_outcome_detail(Resolution::Kind kind) {
     return "; settled as " + std::string(runtime::audit_action(kind));
+}
+
+/// Ends the detail of an entry that replaces an operator's response. Its stored action is the outcome.
+inline constexpr std::string_view replaced_response_detail = " with an operator's response";
+
+/// Gives such an entry the form of a step's correction.
+inline void name_correction(AuditEntry& entry) {
+    if (entry.detail.ends_with(replaced_response_detail))
+        entry.detail += "; settled as " + std::exchange(entry.action, "correct");
 }
 
 /// Empty unless the settlement rests on the operator's word about the rows.

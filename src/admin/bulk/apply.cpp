@@ -132,12 +132,10 @@ private:
         decide([&](std::size_t i, const Record& record) {
             return runtime::settle_record(target(i), record, steps_[i].resolution, author_.reason);
         });
-        std::vector<SearchEntry> entries;
+        std::vector<const RecordView*> settled;
         for (std::size_t i = 0; i < steps_.size(); ++i)
-            if (succeeded(i)) entries.push_back(admin::settled_entry(steps_[i].view, operation_));
-        if (entries.empty()) return;
-        (void)state_.notes().client().run(
-            [&](AdminSession& session, Deadline deadline) { return session.add_entries(entries, deadline); });
+            if (succeeded(i)) settled.push_back(&steps_[i].view);
+        admin::index_settled(state_, operation_, settled);
     }
 
     void purge(const runtime::RecordTarget& locks) {

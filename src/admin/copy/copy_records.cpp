@@ -192,13 +192,12 @@ private:
             (void)job_.target_sealer.open(record);  // otherwise it is found only by what its trace id shows
             const std::int64_t left =
                 is_final(record.status) ? record.expire_time - record.now : runtime::cause_retention.count();
-            const RecordView view = runtime::view_of(std::move(record));
-            const std::string request_id =
-                view.request_id.empty() ? runtime::derived_request_id(view.record) : view.request_id;
-            entries.push_back(runtime::search_entry({view.record.trace_id, view.key, request_id, left}));
+            runtime::append_entries(entries, runtime::view_of(std::move(record)), left, job_.target_sealer.on());
         }
         return job_.search_index->run(
-            [&](AdminSession& session, Deadline deadline) { return session.add_entries(entries, deadline); },
+            [&](AdminSession& session, Deadline deadline) {
+                return runtime::add_all_entries(session, entries, deadline);
+            },
             transfer_deadline());
     }
 

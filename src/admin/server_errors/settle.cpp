@@ -7,6 +7,7 @@
 #include "payload/record_details.hpp"
 #include "payload/response_size.hpp"
 #include "runtime/maintenance/stored_records.hpp"
+#include "runtime/reporting/record_notes.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -90,7 +91,9 @@ Result<bool> settle_server_error(Admin::State& state, const runtime::RecordTarge
     if (!settled) return settled.error();
     return runtime::replace_uncached(target, state.core.scheduler(), *settled, reason, [&] {
         auto replaced = replace_and_verify(client, stored, *settled);
-        if (replaced && *replaced && opened.response) target.engine.answer_files.drop(*opened.response);
+        if (!replaced || !*replaced) return replaced;
+        if (opened.response) target.engine.answer_files.drop(*opened.response);
+        if (settled->version != stored.version) (void)runtime::copy_cause(state.notes(), stored, settled->version);
         return replaced;
     });
 }

@@ -434,7 +434,7 @@ void Call::end_with(Answer answer) {
 
 void Call::deliver(Answer answer) {
     log_answer(ctx_, result_, answers_, answer);
-    report_answer(ctx_, result_, answers_, answer);
+    report_answer(ctx_, result_, answers_, answer, snapshot_.fields());
     step_.report(result_, answer);
     if (ctx_.execution.watch) ctx_.execution.watch->answered(answer);
     if (options_.executor) return post_answer(ctx_.engine, options_, std::move(answer));

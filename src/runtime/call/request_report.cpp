@@ -40,7 +40,7 @@ void report_unknown(const CallContext& context, const AttemptResult& result, con
 }  // namespace
 
 void report_answer(const CallContext& context, const AttemptResult& result, const AnswerBuilder& answers,
-                   const Answer& answer) noexcept {
+                   const Answer& answer, std::string_view business_fields) noexcept {
     if (!context.enforced() || answer.unprotected) return;
     if (answer.outcome == Outcome::unavailable || answer.outcome == Outcome::refused) return;
     telemetry::RecordFeed& feed = context.engine->telemetry->feed;
@@ -49,7 +49,9 @@ void report_answer(const CallContext& context, const AttemptResult& result, cons
         answer.outcome == Outcome::fresh && result.thrown() && result.thrown_as() == RecordStatus::unknown;
     if (threw_unknown && !execution.steps) context.metrics().fresh_unknown.add();
     if (answer.handler_ran)
-        feed.add({execution.trace_id, execution.key, answer.request_id, context.settings().retention.count()}, false);
+        feed.add({execution.trace_id, execution.key, answer.request_id, context.settings().retention.count(),
+                  business_fields},
+                 false);
     else if (answer.outcome != Outcome::fresh && context.request)
         report_duplicate(*context.engine, *context.operation, *context.request, execution.trace_id, answer);
     if ((!threw_unknown && answer.outcome != Outcome::outcome_unknown) || !feed.wants_unknowns()) return;

@@ -9,7 +9,7 @@
 namespace nebis::runtime {
 
 void report_answer(const CallContext& context, const AttemptResult& result, const AnswerBuilder& answers,
-                   const Answer& answer) noexcept;
+                   const Answer& answer, std::string_view business_fields) noexcept;
 
 /// For a request that met an existing record.
 inline void report_duplicate(EngineContext& engine, OperationState& operation, const Request& request,

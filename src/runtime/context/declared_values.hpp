@@ -15,6 +15,12 @@ namespace nebis::runtime {
 /// What a program needs in the body of a success. Of several handlers of one operation, the last in this list decides.
 enum class ValueForm : std::uint8_t { any, none, json };
 
+/// See `ReturnValue`.
+struct ValueDescription {
+    std::string shape = {};
+    bool has_status = true;
+};
+
 /// What a program has said about an operation's values, so that an operator gives none that it cannot replay.
 /// **Threads**: safe.
 class DeclaredValues {
@@ -28,6 +34,14 @@ public:
         form_ = form;
         check_ = std::move(check);
     }
+    void describe(ValueDescription description) {
+        const std::lock_guard lock(mutex_);
+        description_ = std::move(description);
+    }
+    ValueDescription description() const {
+        const std::lock_guard lock(mutex_);
+        return description_;
+    }
     ValueForm form() const noexcept { return form_; }
     std::string objection(const Response& response) const {
         std::unique_lock lock(mutex_);
@@ -40,6 +54,7 @@ private:
     mutable std::mutex mutex_;
     std::atomic<ValueForm> form_{ValueForm::any};
     Check check_;
+    ValueDescription description_;
 };
 
 }  // namespace nebis::runtime

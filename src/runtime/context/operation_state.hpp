@@ -76,8 +76,10 @@ public:
 
     mutable AbandonedRunner abandoned;
     DeclaredValues values;
-    std::atomic<bool> has_own_rows{false};  ///< see own_rows.hpp
-    std::atomic<bool> has_window{false};    ///< declared by the program: after the retention, a key is a new request
+    mutable std::mutex route_warnings_mutex;
+    std::vector<std::string> route_warnings;  ///< of a gateway; a reload replaces them
+    std::atomic<bool> has_own_rows{false};    ///< see own_rows.hpp
+    std::atomic<bool> has_window{false};      ///< declared by the program: after the retention, a key is a new request
     std::atomic<bool> note_is_outdated{false};        ///< something was added after the operation was announced
     std::atomic<bool> warned_of_failure_type{false};  ///< for a step
     std::atomic<fakes::StepFault> next_fault{};

@@ -143,6 +143,13 @@ private:
     std::vector<std::string> unprotected_;
 };
 
+void set_route_warnings(OperationState& operation, const nebis::detail::Routing& routing) {
+    const auto found = routing.warnings.find(*operation.name);
+    const std::lock_guard lock(operation.route_warnings_mutex);
+    operation.route_warnings = found == routing.warnings.end() ? std::vector<std::string>() : found->second;
+    operation.note_is_outdated = true;
+}
+
 }  // namespace
 }  // namespace nebis::runtime
 
@@ -169,6 +176,7 @@ nebis::Result<std::vector<nebis::Operation>> nebis::detail::reload_routes(const 
     for (const Policy& policy : policies) arrivals.push_back(history.arrival(policy.operation));
     auto states = core.registry().replace(configuration.settings(), policies, arrivals, reload);
     if (!states) return std::move(states).error();
+    for (const auto& state : *states) runtime::set_route_warnings(*state, routing);
 
     for (const std::string& operation : history.unprotected())
         log.write({.level = telemetry::Level::warn,
@@ -194,5 +202,6 @@ nebis::Result<std::vector<nebis::Operation>> nebis::detail::keep_routes(const En
         if (!state) return changed;
         operations.emplace_back(std::move(state));
     }
+    for (const Operation& operation : operations) runtime::set_route_warnings(*operation.state(), routing);
     return operations;
 }

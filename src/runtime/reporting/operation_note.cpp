@@ -5,6 +5,9 @@
 #include "config/key_table.hpp"
 #include "runtime/reporting/json_fields.hpp"
 
+#include <algorithm>
+#include <iterator>
+#include <mutex>
 #include <utility>
 
 namespace nebis::runtime {
@@ -44,8 +47,7 @@ std::string describe_key_rule(const config::OperationSettings& settings) {
     return text;
 }
 
-OperationNote OperationNote::of(const config::Settings& global, const config::OperationSettings& settings,
-                                std::vector<std::string> warnings) {
+OperationNote OperationNote::of(const config::Settings& global, const config::OperationSettings& settings) {
     config::Settings unused;
     config::OperationSettings copy = settings;
     const auto word = [&](std::string_view key) {
@@ -61,7 +63,6 @@ OperationNote OperationNote::of(const config::Settings& global, const config::Op
     note.info.has_resolver = settings.outcome_resolver.given() || settings.mode == Mode::hooked;
     for (const config::TableName& name : config::record_tables_of(settings))
         note.info.tables.push_back(name.data_source + "/" + name.table);
-    note.info.warnings = std::move(warnings);
     note.info.steps = settings.steps;
     note.info.lease.lease = settings.lease;
     note.unknown_retention = settings.unknown_retention;
@@ -70,6 +71,24 @@ OperationNote OperationNote::of(const config::Settings& global, const config::Op
     note.max_response_bytes = settings.max_response_bytes;
     note.sealed = !global.seal.keys.empty();
     return note;
+}
+
+OperationNote OperationNote::of(const config::Settings& global, const OperationState& operation) {
+    OperationNote note = of(global, operation.settings);
+    note.info.warnings = operation.warnings;
+    {
+        const std::lock_guard lock(operation.route_warnings_mutex);
+        std::ranges::copy(operation.route_warnings, std::back_inserter(note.info.warnings));
+    }
+    note.values = operation.values.form();
+    note.value_description = operation.values.description();
+    note.has_own_rows = operation.has_own_rows;
+    return note;
+}
+
+std::optional<ReturnValue> OperationNote::return_value() const {
+    if (values == ValueForm::any) return std::nullopt;
+    return ReturnValue{values == ValueForm::none, value_description.shape, value_description.has_status};
 }
 
 Note OperationNote::write() const {
@@ -88,6 +107,8 @@ Note OperationNote::write() const {
         .number("max_response_bytes", max_response_bytes)
         .flag("sealed", sealed);
     if (values != ValueForm::any) json.text("values", values == ValueForm::json ? "json" : "none");
+    if (!value_description.shape.empty())
+        json.text("value_shape", value_description.shape).flag("value_lacks_status", !value_description.has_status);
     if (has_own_rows) json.flag("own_rows", true);
     if (unknown_retention) json.number("unknown_retention", unknown_retention->count());
     if (!info.steps.empty()) json.array("steps", info.steps, base::json_string);
@@ -120,6 +141,7 @@ OperationNote OperationNote::read(const Note& note) {
     read.max_response_bytes = note_json::count(json, "max_response_bytes");
     const std::string form = note_json::text(json, "values");
     read.values = form == "json" ? ValueForm::json : form == "none" ? ValueForm::none : ValueForm::any;
+    read.value_description = {note_json::text(json, "value_shape"), !note_json::flag(json, "value_lacks_status")};
     read.has_own_rows = note_json::flag(json, "own_rows");
     read.sealed = note_json::flag(json, "sealed");
     read.old_keys = {note_json::text(json, "keys"), millis("old_keys_before").count(),

@@ -5,6 +5,7 @@
 #include "nebis/admin.hpp"
 #include "runtime/context/declared_values.hpp"
 #include "runtime/context/old_keys.hpp"
+#include "runtime/context/operation_state.hpp"
 
 #include <string>
 #include <vector>
@@ -17,10 +18,12 @@ inline constexpr std::string_view operation_topic = "operation";
 inline constexpr std::string_view refused_rule_topic = "refused-rule";
 
 struct OperationNote {
-    static OperationNote of(const config::Settings& global, const config::OperationSettings& settings,
-                            std::vector<std::string> warnings = {});
+    static OperationNote of(const config::Settings& global, const config::OperationSettings& settings);
+    /// Also has what the program has declared about a registered operation, and its warnings.
+    static OperationNote of(const config::Settings& global, const OperationState& operation);
     static OperationNote read(const Note& note);
     Note write() const;
+    std::optional<ReturnValue> return_value() const;
 
     OperationInfo info;
     std::string lock;
@@ -28,6 +31,7 @@ struct OperationNote {
     std::size_t max_response_bytes = 0;
     bool sealed = false;
     ValueForm values = ValueForm::any;
+    ValueDescription value_description = {};
     bool has_own_rows = false;
     std::optional<std::chrono::milliseconds> unknown_retention = {};
     OldKeyPeriod old_keys = {};

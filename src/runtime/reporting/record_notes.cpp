@@ -18,6 +18,7 @@
 #include "telemetry/log.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <map>
 #include <utility>
 
@@ -26,6 +27,15 @@ namespace {
 
 std::string cause_prefix(const std::string& record_id, std::uint64_t version) {
     return record_id + "/" + std::to_string(version) + "/";
+}
+
+void append_with_fields(std::vector<SearchEntry>& entries, SearchEntry entry, std::span<const Header> fields) {
+    entries.push_back(entry);
+    for (std::size_t i = 0; i < fields.size(); i += 2) {
+        entry.tags[1] = field_tag(fields[i].value);
+        entry.tags[2] = i + 1 < fields.size() ? field_tag(fields[i + 1].value) : 0;
+        entries.push_back(entry);
+    }
 }
 
 /// The steps get only their names.
@@ -74,6 +84,22 @@ std::int64_t id_tag(std::string_view record_id) {
     return static_cast<std::int64_t>(bits | 1);
 }
 
+std::string_view comparable_field(std::string_view value) {
+    const auto is_digits = [](std::string_view text) {
+        return !text.empty() && std::ranges::all_of(text, base::is_digit);
+    };
+    std::string_view decimals = value.substr(value.starts_with('-') ? 1 : 0);
+    if (!is_digits(base::next_piece(decimals, '.')) || !is_digits(decimals)) return value;
+    const std::size_t last = value.find_last_not_of('0');
+    return value.substr(0, value[last] == '.' ? last : last + 1);
+}
+
+std::int64_t field_tag(std::string_view value) {
+    std::string text = "field\n";
+    std::ranges::transform(comparable_field(value), std::back_inserter(text), base::lower);
+    return search_tag(text);
+}
+
 SearchEntry search_entry(const telemetry::RecordFeed::Names& names) {
     // An expired record stays until the next clean-up, which by default runs once a day.
     constexpr std::chrono::milliseconds until_cleanup = std::chrono::hours(26);
@@ -81,6 +107,31 @@ SearchEntry search_entry(const telemetry::RecordFeed::Names& names) {
     return {std::string(names.trace_id),
             {tag(names.trace_id), tag(names.key), tag(names.request_id)},
             names.retention_millis + until_cleanup.count()};
+}
+
+void append_entries(std::vector<SearchEntry>& entries, const telemetry::RecordFeed::Names& names, bool sealing) {
+    if (sealing || names.fields.empty()) return entries.push_back(search_entry(names));
+    Record record;
+    record.request_body = payload::start_details().append(names.fields).append("\n");
+    payload::bind_details(record.request_body, record.request_hash);
+    append_with_fields(entries, search_entry(names), payload::read_details(record).fields);
+}
+
+void append_entries(std::vector<SearchEntry>& entries, const RecordView& view, std::int64_t retention_millis,
+                    bool sealing) {
+    const std::string request_id = view.request_id.empty() ? derived_request_id(view.record) : view.request_id;
+    append_with_fields(entries, search_entry({view.record.trace_id, view.key, request_id, retention_millis}),
+                       sealing ? std::span<const Header>() : view.fields);
+}
+
+Result<void> add_all_entries(AdminSession& session, std::span<const SearchEntry> entries, Deadline deadline) {
+    constexpr std::size_t max_entries = 1'000;
+    while (!entries.empty()) {
+        const auto batch = entries.first(std::min(entries.size(), max_entries));
+        if (auto added = session.add_entries(batch, deadline); !added) return added;
+        entries = entries.subspan(batch.size());
+    }
+    return {};
 }
 
 RecordView view_of(Record record, ViewFor reader) {
@@ -147,6 +198,19 @@ Note cause_note(const telemetry::RecordFeed::Unknown& unknown) {
     return {std::string(cause_topic),
             cause_prefix(telemetry::key_hash(unknown.trace_id), unknown.version) + unknown.witness, json.str(),
             cause_retention.count()};
+}
+
+Result<void> copy_cause(const NoteStore& notes, const Record& replaced, std::uint64_t new_version) {
+    const std::string id = telemetry::key_hash(replaced.trace_id), prefix = cause_prefix(id, replaced.version);
+    auto found = notes.starting_with(cause_topic, prefix, 3);
+    if (!found) return std::move(found).error();
+    if (found->empty()) return {};
+    for (Note& note : *found) {
+        note.topic = cause_topic;
+        note.name.replace(0, prefix.size(), cause_prefix(id, new_version));
+        note.keep_millis = cause_retention.count();
+    }
+    return notes.put(*std::move(found));
 }
 
 namespace {

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <span>
 #include <string_view>
+#include <vector>
 
 /// What is stored about a record beside the record table: its search entries, and why it is UNKNOWN.
 namespace nebis::runtime {
@@ -21,7 +22,20 @@ inline constexpr std::chrono::milliseconds cause_retention = std::chrono::days(9
 std::int64_t search_tag(std::string_view text);
 /// The tag of a record id; 0 if the text is none.
 std::int64_t id_tag(std::string_view record_id);
+/// Equal for two values of a business field that are the same decimal number, such as 12.5 and 12.50.
+std::string_view comparable_field(std::string_view value);
+/// The tag of a business field's value, in any case. It differs from that of a key with the same text.
+std::int64_t field_tag(std::string_view value);
+
+/// The entry for a record's id, key and request id.
 SearchEntry search_entry(const telemetry::RecordFeed::Names& names);
+/// Append all entries of a record. Those for its business fields have two each, beside the id by which they are erased.
+/// With sealing, fields get none, because a tag would confirm a guess of the value.
+void append_entries(std::vector<SearchEntry>& entries, const telemetry::RecordFeed::Names& names, bool sealing);
+void append_entries(std::vector<SearchEntry>& entries, const RecordView& view, std::int64_t retention_millis,
+                    bool sealing);
+/// `AdminSession::add_entries` for any number.
+Result<void> add_all_entries(AdminSession& session, std::span<const SearchEntry> entries, Deadline deadline);
 
 /// A resolver gets no key without its caller: it could find nothing, and report that the effect did not happen.
 enum class ViewFor : std::uint8_t { resolvers, operators };
@@ -31,6 +45,8 @@ RecordView view_of(Record record, ViewFor reader = ViewFor::resolvers);
 std::string derived_request_id(const Record& record);
 
 Note cause_note(const telemetry::RecordFeed::Unknown& unknown);
+/// Gives the record's new version the cause of the one that it replaces.
+Result<void> copy_cause(const NoteStore& notes, const Record& replaced, std::uint64_t new_version);
 /// Sets `view.cause` from the notes, or else from what an UNKNOWN record itself shows. Returns false if the notes
 /// cannot be read; pass null to use the record alone.
 bool add_cause(const NoteStore* notes, RecordView& view);

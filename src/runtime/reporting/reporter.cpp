@@ -102,10 +102,8 @@ Result<void> Reporter::write_notes(const Operations& operations, bool summaries,
     Operations announcing;
     for (const auto& operation : operations) {
         if (is_announced(operation) || notes.size() == max_notes) continue;
-        OperationNote note = OperationNote::of(context_->settings, operation->settings, operation->warnings);
+        OperationNote note = OperationNote::of(context_->settings, *operation);
         note.info.has_resolver = operation->answers_questions();
-        note.values = operation->values.form();
-        note.has_own_rows = operation->has_own_rows;
         note.old_keys = operation->old_keys.period().value_or(OldKeyPeriod());
         notes.push_back(note.write());
         announcing.push_back(operation);
@@ -120,10 +118,11 @@ Result<void> Reporter::write_notes(const Operations& operations, bool summaries,
 Result<void> Reporter::write_entries(Deadline deadline) {
     if (names_.empty()) names_ = feed_.take_names();
     std::vector<SearchEntry> entries;
-    for (const auto& names : telemetry::RecordFeed::unpack(names_)) entries.push_back(search_entry(names));
+    for (const auto& names : telemetry::RecordFeed::unpack(names_))
+        append_entries(entries, names, context_->sealing->on());
     if (entries.empty()) return {};
     auto added = notes_.client().run(
-        [&](AdminSession& session, Deadline until) { return session.add_entries(entries, until); }, deadline);
+        [&](AdminSession& session, Deadline until) { return add_all_entries(session, entries, until); }, deadline);
     if (added) names_.clear();
     return added;
 }

@@ -48,6 +48,10 @@ typedef void (*nebis_value_check)(void* context, const nebis_response* response,
 nebis_status nebis_declare_values(nebis_operation* operation, nebis_value_form form, nebis_value_check check,
                                   void* context);
 
+/// Tells operators which JSON a success needs. `shape` is a text such as "Transfer {number: String}", of which 2,000
+/// bytes are kept. `has_status` is zero if your program ignores a success's status and headers.
+nebis_status nebis_describe_values(nebis_operation* operation, const char* shape, int has_status);
+
 /// Sets `*held` to nonzero if the request's record is UNKNOWN, and it is too early for a retry. That lasts until the
 /// record or its held step is settled. If a retry could get further with its steps, it lasts for as long as the request
 /// had been open at its last attempt, and at most five minutes. It claims nothing, asks no resolver, and blocks.

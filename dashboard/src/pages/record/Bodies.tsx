@@ -4,7 +4,7 @@ import { useQuery } from "../../api/useQuery";
 import { Icon } from "../../components/Icon";
 import { Card } from "../../components/Layout";
 import { ErrorNotice, Loading, Notice } from "../../components/States";
-import { Text } from "../../components/Text";
+import { Prose, Text } from "../../components/Text";
 import { t } from "../../i18n";
 import { useShell } from "../../lib/context";
 import { count } from "../../lib/format";
@@ -59,7 +59,13 @@ function BodyCard({ record, part, facts }: { record: StoredRecord; part: Part; f
     return (
       <p class="with-icon muted">
         <Icon name="lock" />
-        {t.record.bodiesHidden}
+        <span>
+          <Prose
+            text={t.record.bodiesHidden(
+              session.login === "none" ? "dashboard.show-bodies: true" : "dashboard.body-readers",
+            )}
+          />
+        </span>
       </p>
     );
   }

@@ -1,4 +1,5 @@
 import type { RecordFilter, StoredRecord } from "../../api/types";
+import { storesError } from "../../components/Badge";
 import { ExportButton } from "../../components/ExportButton";
 import { downloadCsv } from "../../lib/csv";
 import { listRecords } from "./useRecordList";
@@ -20,13 +21,16 @@ const members = [
   "request_id",
 ] as const;
 
+const cell = (record: StoredRecord, member: (typeof members)[number]) =>
+  member === "status" && storesError(record) ? "stored-error" : record[member];
+
 /** Each business field gets a column. The prefix keeps a field such as `id` apart from the record's own member. */
 function save(name: string, records: StoredRecord[]) {
   const fieldsOf = (record: StoredRecord) =>
     Object.entries(record.fields).map(([field, value]) => [`fields.${field}`, value] as const);
   const fieldColumns = new Set(records.flatMap(fieldsOf).map(([column]) => column));
   const rows = records.map((record) =>
-    Object.fromEntries([...members.map((member) => [member, record[member]] as const), ...fieldsOf(record)]),
+    Object.fromEntries([...members.map((member) => [member, cell(record, member)] as const), ...fieldsOf(record)]),
   );
   downloadCsv<string>(name, [...members, ...fieldColumns], rows);
 }

@@ -2,11 +2,12 @@ import type { ComponentChildren } from "preact";
 import type { StoredRecord } from "../../api/types";
 import { SelectableRecords } from "../../bulk/SelectableRecords";
 import { Card } from "../../components/Layout";
+import { RefreshState } from "../../components/RefreshState";
 import { Empty, Loaded } from "../../components/States";
 import { type Column, Pager } from "../../components/Table";
 import { t } from "../../i18n";
 import { count } from "../../lib/format";
-import { type Filters, useRecordPage } from "./useRecordList";
+import { type Filters, readsEachRecord, useRecordPage } from "./useRecordList";
 
 interface RecordListProps {
   filters: Filters;
@@ -16,13 +17,29 @@ interface RecordListProps {
   empty: ComponentChildren;
 }
 
-export function RecordList({ filters: { filter, chosen, clear }, cursor, columns, empty }: RecordListProps) {
+export function RecordList(props: RecordListProps) {
+  if (!props.filters.isInvalid) return <Matches {...props} />;
+  return (
+    <Card>
+      <Empty icon="warning" tone="warning" title={t.records.invalidField} help={t.records.invalidFieldHelp} />
+    </Card>
+  );
+}
+
+function Matches({ filters: { filter, chosen, clear }, cursor, columns, empty }: RecordListProps) {
+  const live = !readsEachRecord(filter);
   return (
     <Loaded query={useRecordPage(filter, cursor)}>
       {({ records, next }) => (
         <Card>
+          {records.length === 0 && !live && <RefreshState pause="filter" />}
           {records.length > 0 ? (
-            <SelectableRecords records={records} columns={columns} filter={next || cursor ? filter : undefined} />
+            <SelectableRecords
+              records={records}
+              columns={columns}
+              filter={next || cursor ? filter : undefined}
+              live={live}
+            />
           ) : next ? (
             <Empty icon="search" title={t.records.noMatchYet} help={t.records.noMatchYetHelp} />
           ) : chosen || cursor ? (

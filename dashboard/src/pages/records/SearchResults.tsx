@@ -12,10 +12,8 @@ import { mostIdsInAddress, type Search } from "./useSearch";
 
 const BackLink = () => <a href={href("records")}>{t.records.clearSearch}</a>;
 
-const NotFound = () => <Empty icon="search" title={t.records.notFound} help={t.records.notFoundHelp} />;
-
 export function SearchResults({ search, scanRest, stop }: { search: Search; scanRest: () => void; stop: () => void }) {
-  const { records, next, scanned, truncated, running, error } = search;
+  const { records, scanned, truncated, running, complete, error } = search;
   return (
     <>
       {error && <ErrorNotice error={error} />}
@@ -29,10 +27,12 @@ export function SearchResults({ search, scanRest, stop }: { search: Search; scan
           <SelectableRecords records={records} columns={recordColumns()} />
         ) : running ? (
           <Loading />
+        ) : complete ? (
+          <Empty icon="search" title={t.records.notFound} help={t.records.notFoundHelp} />
         ) : (
-          !error && <NotFound />
+          <Empty icon="search" tone="warning" title={t.records.noMatchYet} help={t.records.unfinishedSearch} />
         )}
-        {next && (
+        {!complete && (
           <footer class="controls">
             <span class="muted" role="status">
               {!running && t.records.notIndexed} {t.records.scanned(count(scanned))}
@@ -57,13 +57,22 @@ async function loadRecords(list: string): Promise<StoredRecord[]> {
   return records;
 }
 
-/** The results of an earlier search, from the ids in the address. */
+/** The results of an earlier search, from the ids in the address. That does not say what else may match. */
 export function SharedResults({ ids }: { ids: string }) {
   return (
     <Loaded query={useQuery(ids, false, loadRecords)}>
       {(records) => (
         <Card title={t.records.results} about={<BackLink />}>
-          {records.length > 0 ? <SelectableRecords records={records} columns={recordColumns()} /> : <NotFound />}
+          {records.length > 0 ? (
+            <SelectableRecords records={records} columns={recordColumns()} />
+          ) : (
+            <Empty icon="search" title={t.records.searchAgain} help={t.records.sharedSearch} />
+          )}
+          {records.length > 0 && (
+            <footer class="controls">
+              <span class="muted">{t.records.sharedSearch}</span>
+            </footer>
+          )}
         </Card>
       )}
     </Loaded>

@@ -2,6 +2,8 @@ import { useState } from "preact/hooks";
 import { type Parameters, post } from "../../api/client";
 import type { RecordFilter, RecordPage } from "../../api/types";
 import { useQuery } from "../../api/useQuery";
+import { fieldPattern } from "../../components/Filters";
+import { isListPaused } from "../../components/RefreshState";
 import { href, setFilters } from "../../lib/route";
 
 /** The filters that may hold a key or personal data. They stay in memory and are sent only in request bodies. */
@@ -52,6 +54,7 @@ export function useFilters(path: string, address: Parameters, fixed: RecordFilte
     filter: { ...chosen, ...fixed },
     chosen,
     typed,
+    isInvalid: Boolean(typed.field) && !new RegExp(`^${fieldPattern}$`).test(typed.field ?? ""),
     change: (changes: PrivateFilters) => {
       remember({ ...typed, ...changes });
       setFilters({}); // back to the first page
@@ -70,5 +73,5 @@ export const readsEachRecord = (filter: RecordFilter) =>
 
 /** A filter without an index reads many records, so its list does not refresh by itself. */
 export function useRecordPage(filter: RecordFilter, cursor?: string) {
-  return useQuery(JSON.stringify({ filter, cursor }), !readsEachRecord(filter), loadPage);
+  return useQuery(JSON.stringify({ filter, cursor }), !readsEachRecord(filter), loadPage, isListPaused);
 }

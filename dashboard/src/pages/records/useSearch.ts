@@ -8,10 +8,13 @@ import { href } from "../../lib/route";
 // "found=ID,ID", which survives a reload and can be shared.
 
 export const mostIdsInAddress = 50;
+const mostResults = 500;
 
 export interface Search extends SearchPage {
   text: string;
   running: boolean;
+  /** It has read all that could match. */
+  complete: boolean;
   error?: ApiError;
 }
 
@@ -34,7 +37,10 @@ export function useSearch(active: boolean) {
     else location.hash = address;
   }
 
-  /** With `toTheEnd`, reads part after part until something is found or the table ends. */
+  /**
+   * Reads part after part. Unless `toTheEnd`, it stops once it has a match and has read the newest records, which the
+   * index may not have yet.
+   */
   async function run(from: Search, toTheEnd: boolean) {
     const thisRun = ++latestRun.current;
     let state: Search = { ...from, running: true, error: undefined };
@@ -48,14 +54,16 @@ export function useSearch(active: boolean) {
             (record) => !state.records.some(({ id, version }) => id === record.id && version === record.version),
           ),
         ];
-        const running = toTheEnd && page.records.length === 0 && page.next !== null;
+        const isEnough = page.truncated || (records.length > 0 && state.next !== null && !toTheEnd);
+        const running = page.next !== null && !isEnough && records.length <= mostResults;
         state = {
           ...state,
           records,
           next: page.next,
           scanned: state.scanned + page.scanned,
-          truncated: page.truncated,
+          truncated: state.truncated || page.truncated,
           running,
+          complete: page.next === null,
         };
       } catch (error) {
         state = { ...state, running: false, error: asApiError(error) };
@@ -73,7 +81,7 @@ export function useSearch(active: boolean) {
   }, [active]);
 
   const start = (text: string) =>
-    void run({ text, records: [], next: null, scanned: 0, truncated: false, running: true }, false);
+    void run({ text, records: [], next: null, scanned: 0, truncated: false, running: true, complete: false }, false);
   // After an action on the results, they are out of date.
   useEffect(() =>
     onRefresh(() => {

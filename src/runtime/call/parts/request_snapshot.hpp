@@ -5,6 +5,7 @@
 #include "runtime/attempt/execution_state.hpp"
 #include "runtime/context/operation_state.hpp"
 
+#include <algorithm>
 #include <forward_list>
 #include <string>
 #include <string_view>
@@ -26,7 +27,15 @@ std::string details_for_steps(const OperationState& operation, const Request& re
 /// if `store-request` is on.
 class RequestSnapshot {
 public:
-    void set_fields(std::string&& line) noexcept { bytes_ = std::move(line); }
+    void set_fields(std::string&& line) noexcept {
+        bytes_ = std::move(line);
+        fields_end_ = bytes_.size();
+    }
+    /// The part of the line that has the business fields.
+    std::string_view fields() const noexcept {
+        const std::string_view start = std::string_view(bytes_).substr(0, fields_end_);
+        return start.substr(std::min(start.find('\t'), start.size()));
+    }
 
     /// The result is valid as long as this object. `request` may be null. `journal` is that of a resumed request.
     std::string_view for_claim(const OperationState& operation, const Request* request, const ExecutionState& execution,
@@ -42,6 +51,7 @@ private:
                                 const ExecutionState& execution, const RequestHash& hash, std::string_view journal);
 
     std::string bytes_;
+    std::size_t fields_end_ = 0;
     /// Copies for claims that were repeated with another hash, run or provider's key. A job that timed out may still be
     /// reading `bytes_`.
     std::forward_list<std::string> rebound_;

@@ -40,6 +40,8 @@ final class Native {
 
     static native long declareValues(long operation, boolean hasValue, NativeValueCheck check);
 
+    static native void describeValues(long operation, byte[] packed, boolean hasStatus);
+
     static native void declareTraits(long operation, int traits);
 
     static native byte[] storeLocation(long engine, byte[] dataSource);

@@ -121,6 +121,15 @@ public final class NativeOperation {
         engine.declareValues(handle, hasValue, check);
     }
 
+    /** Shows operators the value's type, and whether a retry sees a status. */
+    public void describeValues(String shape, boolean hasStatus) {
+        byte[] packed = new Packer(128).name(shape).array();
+        engine.use(unused -> {
+            Native.describeValues(handle, packed, hasStatus);
+            return null;
+        });
+    }
+
     /**
      * Tells the engine what its settings do not show.
      *

@@ -26,7 +26,10 @@ public interface IdempotentOperator {
     /** Lists the requests with steps that have stopped without a result, like {@link #held}. */
     Page unfinished(@Nullable String cursor);
 
-    /** Finds a request by its operation and key. Keys belong to callers, so there is one entry for each caller. */
+    /**
+     * Finds a request by its operation and key. Keys belong to callers, so there is one entry for each caller. Before
+     * it returns an empty list, it reads all records of the operation.
+     */
     List<Entry> find(String bizType, String key);
 
     /**
@@ -94,7 +97,7 @@ public interface IdempotentOperator {
     enum Result {
         /** The request is settled. */
         DONE,
-        /** The request has changed since it was read, or is not held. It stays as it is. */
+        /** The request has changed since it was read, perhaps by an earlier call of yours, or is not held. */
         STALE,
         /** The resolver does not know the outcome. */
         UNDECIDED,

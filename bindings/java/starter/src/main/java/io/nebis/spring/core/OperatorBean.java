@@ -42,9 +42,17 @@ record OperatorBean(ProtectedMethods methods, BeanFactory beans) implements Idem
         }
         String operation = storedName(methodOf(bizType));
         List<Entry> found = matches(read("records/search", Map.of("text", key)), bizType, key);
-        // A search ends at its first match, which may be of another operation. This one may not be indexed yet.
-        return !found.isEmpty() ? found
-                : matches(read("records/list", Map.of("operation", operation, "contains", key)), bizType, key);
+        // The search index may lack the record, so only the operation's whole list shows that there is none.
+        Map<String, Object> query = new HashMap<>(Map.of("operation", operation, "contains", key));
+        while (found.isEmpty()) {
+            Page page = read("records/list", query);
+            found = matches(page, bizType, key);
+            if (page.next() == null) {
+                break;
+            }
+            query.put("cursor", page.next());
+        }
+        return found;
     }
 
     @Override

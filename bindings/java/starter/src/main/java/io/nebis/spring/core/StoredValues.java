@@ -80,7 +80,7 @@ final class StoredValues {
         isShared = watchesArguments && !codec.isVoid() && method.getReturnType() != void.class
                 && !"caller".equals(operation.setting("scope"));
         if (storesValues) {
-            operation.declareValues(!codec.isVoid(), new SettledValueCheck(codec));
+            new SettledValueCheck(codec, owner.isStep()).declareFor(operation);
         }
     }
 

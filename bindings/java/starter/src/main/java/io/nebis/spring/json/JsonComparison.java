@@ -28,6 +28,14 @@ public final class JsonComparison {
         return lostPart(FieldJson.JSON.readTree(given), FieldJson.JSON.readTree(rewritten), "");
     }
 
+    /** Returns the JSON pointer of the first of these members that only {@code rewritten} has, or null. */
+    public static String missingMember(byte[] given, byte[] rewritten, List<String> names) throws IOException {
+        JsonNode typed = FieldJson.JSON.readTree(given);
+        JsonNode whole = FieldJson.JSON.readTree(rewritten);
+        return names.stream().filter(name -> whole.has(name) && !typed.has(name)).findFirst().map("/"::concat)
+                .orElse(null);
+    }
+
     private static String lostPart(JsonNode given, JsonNode kept, String pointer) {
         if (kept.isMissingNode() || kept.isNull()) {
             boolean isEmpty =

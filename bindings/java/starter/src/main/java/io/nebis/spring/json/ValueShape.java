@@ -19,6 +19,21 @@ public final class ValueShape {
         return shape.length() <= MAX_LENGTH ? shape : shape.substring(0, MAX_LENGTH) + "...";
     }
 
+    /** Puts the class's name before its fields. They are left out if one has a type that cannot be loaded. */
+    public static String withName(Type type) {
+        try {
+            String shape = of(type);
+            return shape.startsWith("{") ? ResolvableType.forType(type).toClass().getSimpleName() + " " + shape : shape;
+        } catch (RuntimeException | LinkageError e) {
+            return type.getTypeName();
+        }
+    }
+
+    public static List<String> fieldNames(Type type) {
+        return ArgumentSnapshot.membersOf(ResolvableType.forType(type).toClass()).stream()
+                .filter(member -> !member.hidden()).map(member -> member.name().getValue()).toList();
+    }
+
     private static String describe(ResolvableType type, int depth) {
         Class<?> raw = type.toClass();
         if (depth < MAX_DEPTH && Collection.class.isAssignableFrom(raw)) {

@@ -187,6 +187,12 @@ public final class ValueCodec {
         return JsonComparison.lostPart(given, json.write(json.read(given, null)));
     }
 
+    /** Returns the JSON pointer of one of these fields that the value's JSON has and the given one lacks, or null. */
+    String missingField(byte[] given, List<String> names) throws IOException {
+        return FieldJson.wrote(given) ? null
+                : JsonComparison.missingMember(given, json.write(json.read(given, null)), names);
+    }
+
     private byte[] encodeBody(Object body, List<Header> headers) throws IOException {
         byte[] byFields = fields.write(body, maxFieldBytes);
         byte[] asJson = byFields == null ? json.write(body) : null;

@@ -95,7 +95,12 @@ class DashboardTest {
                     .contains("could not read the body", "number: String", "give no body");
             assertThat(settle(log, held, "'outcome': 'happened', 'body': {'numbr': 'T-1'}")).contains("not get /numbr");
             assertThat(settle(log, held, "'outcome': 'happened', 'body': {'cents': 1.5}")).contains("not get /cents");
+            assertThat(settle(log, held, "'outcome': 'happened', 'body': {}")).contains("lacks all fields");
+            assertThat(settle(log, held, "'outcome': 'happened', 'body': 'null'")).contains("lacks a value");
+            assertThat(settle(log, held, "'outcome': 'happened', 'body': {'number': 'T-1'}")).contains("lacks /cents");
             assertThat(settle(log, held, "'outcome': 'happened', 'status': 402")).contains("as refused");
+            assertThat(post(url(log) + "api/v1/records/list", "{}").join().body())
+                    .contains("\"shape\":\"Transfer {", "number: String", "\"has_status\":false");
             assertThat(settle(log, held, "'outcome': 'happened'")).contains("\"done\"");
             assertThatThrownBy(() -> payouts.payOut("p1", 200)).isInstanceOfSatisfying(IdempotentException.class,
                     failure -> assertThat(failure.getProblem()).isEqualTo("done-not-stored"));
