@@ -206,7 +206,7 @@ struct BatchQueue::State {
     bool locks_row(const Job& job) const { return (options.locks_row >> job.kind() & 1U) != 0; }
 
     bool awaits_row(const Job& job) const {
-        if (in_flight.empty() || !locks_row(job) || is_urgent(job) || !job.store_is_slow()) return false;
+        if (in_flight.empty() || !locks_row(job) || !job.store_is_slow()) return false;
         return std::ranges::any_of(in_flight, [&](const auto* batch) {
             return std::ranges::any_of(
                 *batch, [&](const JobPtr& sent) { return locks_row(*sent) && sent->key() == job.key(); });

@@ -49,8 +49,8 @@ public:
         unsigned urgent = max_kinds;  ///< this group overtakes the others, but not twice in a row (renewals)
         unsigned always_taken = 0;    ///< a bit for each kind that a full queue still accepts
         /// A bit for each kind that locks an existing row until its batch has committed. While the store is slow, a job
-        /// of such a kind stays queued until its row is free, because its whole batch would wait for it. Urgent jobs
-        /// do not wait for rows.
+        /// of such a kind stays queued until its row is free, because its whole batch would wait for it. That holds for
+        /// urgent jobs too: renewals that follow each other would keep a result's row locked for good.
         unsigned locks_row = 0;
         std::string what = "store";  ///< for messages
         /// Schedules a call of `sweep`, and may be called again with an earlier time. Must not call the queue itself.

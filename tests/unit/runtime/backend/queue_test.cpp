@@ -207,6 +207,23 @@ TEST_F(Queue, on_a_slow_store_a_job_waits_for_its_row_and_others_overtake_it) {
     EXPECT_EQ(carrier->batches, (std::vector<std::vector<std::string>>{{"1locked"}, {"0free"}, {"0locked"}}));
 }
 
+TEST_F(Queue, on_a_slow_store_an_urgent_job_waits_for_its_row_too) {
+    SignsOfLife signs;
+    signs.busy = steady_clock::now() + std::chrono::hours(1);
+    BatchQueue queue(carrier, {.slots = 2, .urgent = 1, .locks_row = 0b11});
+    carrier->close();
+    for (const auto& [key, kind] : {std::pair("locked", 0U), std::pair("locked", 1U), std::pair("free", 1U)}) {
+        auto one = job(key, milliseconds(60'000), kind);
+        one->signs = &signs;
+        submit(queue, one);
+        ASSERT_TRUE(carrier->wait_batches(1));
+    }
+    ASSERT_TRUE(carrier->wait_batches(2));
+    carrier->open();
+    ASSERT_TRUE(sink->wait(3));
+    EXPECT_EQ(carrier->batches, (std::vector<std::vector<std::string>>{{"0locked"}, {"1free"}, {"1locked"}}));
+}
+
 /// Else attempts at work would lose their leases, or never write down their ends, because others would like to begin.
 TEST_F(Queue, some_kinds_find_room_in_a_full_queue_too) {
     BatchQueue queue(carrier, {.queue_max = 1, .always_taken = 1U << 2});
