@@ -85,12 +85,13 @@ protected:
         return table.session().clean({limit}, soon()).value();
     }
     /// A server may take a moment to notice that whoever did the upkeep has died.
-    static void move_all(const RecordTable& table, std::size_t limit) {
+    static void move_all(const RecordTable& table, std::size_t limit, std::size_t most = SIZE_MAX) {
         const auto until = soon();
-        while (std::chrono::steady_clock::now() < until) {
+        for (std::size_t moved = 0; moved < most && std::chrono::steady_clock::now() < until;) {
             const auto rows = table.session().clean({limit}, soon());
             if (rows && *rows == 0) return;
             if (!rows) a_moment();
+            if (rows) moved += *rows;
         }
     }
     int hot() { return std::stoi(world_.sql("SELECT count(*) FROM " + table_)); }
@@ -200,7 +201,7 @@ TEST_P(Archive, killed_in_the_middle_of_a_move_no_row_is_lost_or_in_both) {
         ASSERT_GE(child, 0);
         if (child == 0) {
             const auto mine = open(moving());
-            move_all(mine, 5);
+            move_all(mine, 5, rows / (kills + 1));  // leaves rows even if the kill comes late
             _exit(0);
         }
         const int before = archived();

@@ -254,8 +254,17 @@ TEST_P(SlowSqlStore, an_instance_without_a_connection_waits_until_the_server_has
     open("scheduler-enabled: false", {.address = proxy().address()});
     ASSERT_TRUE(eventually([&] { return send("first").get().outcome == Outcome::replayed; }));
     fill_server();
+    // MariaDB counts only the connections that are opened after the limit.
+    std::unique_ptr<StoreSession> counted;
+    ASSERT_TRUE(database().is_postgres() || eventually([&] {
+                    proxy().cut();
+                    auto opened =
+                        database().store_with({}, table_)->open(std::chrono::steady_clock::now() + seconds(30));
+                    if (opened) counted = *std::move(opened);
+                    return counted != nullptr;
+                }));
     proxy().cut();
-    ASSERT_TRUE(eventually([&] { return sessions() == 1; }));
+    ASSERT_TRUE(eventually([&] { return sessions() == (counted ? 2 : 1); }));
     auto answer = send("key");
     EXPECT_EQ(answer.wait_for(seconds(4)), std::future_status::timeout);
     limit_connections(database().either("-1", "0"));
