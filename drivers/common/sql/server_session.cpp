@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sql/server_session.hpp"
 
-#include "sql/skipped_finishes.hpp"
+#include "toolkit/skipped_finishes.hpp"
 #include "toolkit/batch_fallback.hpp"
 
 namespace nebis::driver {

@@ -4,7 +4,7 @@
 #include "claims/mysql_claim.hpp"
 #include "claims/quick_claim.hpp"
 #include "payload/record_details.hpp"
-#include "sql/skipped_finishes.hpp"
+#include "toolkit/skipped_finishes.hpp"
 #include "table.hpp"
 #include "toolkit/batch_fallback.hpp"
 #include "toolkit/begin_outcomes.hpp"
