@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sql/server_session.hpp"
 
-#include "toolkit/skipped_finishes.hpp"
 #include "toolkit/batch_fallback.hpp"
+#include "toolkit/skipped_finishes.hpp"
 
 namespace nebis::driver {
 

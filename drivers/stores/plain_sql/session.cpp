@@ -4,10 +4,10 @@
 #include "claims/mysql_claim.hpp"
 #include "claims/quick_claim.hpp"
 #include "payload/record_details.hpp"
-#include "toolkit/skipped_finishes.hpp"
 #include "table.hpp"
 #include "toolkit/batch_fallback.hpp"
 #include "toolkit/begin_outcomes.hpp"
+#include "toolkit/skipped_finishes.hpp"
 
 #include <algorithm>
 #include <thread>
