@@ -52,7 +52,7 @@ final class Relay implements AutoCloseable {
         return "127.0.0.1:" + listener.getLocalPort();
     }
 
-    /** DOWN ends all connections, as a restart does. HUNG keeps them open and drops their bytes, and PAUSED delays them. */
+    /** DOWN ends all connections, as a restart does. HUNG drops their bytes, and PAUSED delays them. */
     synchronized void set(State next) throws IOException {
         state = next;
         notifyAll();

@@ -152,7 +152,7 @@ final class JdbcSession {
         return run == null ? 0 : run.runningNanos();
     }
 
-    /** Marks the session as broken unless the server responds. A patient check can be ended with {@link #closeSocket}. */
+    /** Marks the session as broken unless the server responds. {@link #closeSocket} ends a patient check. */
     void check(boolean isPatient) {
         int millis = isPatient && socket != null ? MAX_SILENCE_MILLIS : CHECK_SECONDS * 1000;
         attempt(() -> {

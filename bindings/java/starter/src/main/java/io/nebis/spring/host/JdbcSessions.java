@@ -82,7 +82,7 @@ final class JdbcSessions {
         threads.execute(this::upkeep);
     }
 
-    /** Returns null if all connections stay in use. Only the engine can tell how long the server is worth waiting for. */
+    /** Returns null if all connections stay in use. For a server that is slow, the engine decides how long to wait. */
     synchronized JdbcSession borrow(Purpose purpose, long timeoutMillis) throws SQLException {
         long timeout = TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
         servesRequests |= purpose != Purpose.MAINTENANCE;
