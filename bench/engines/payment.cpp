@@ -73,7 +73,7 @@ void postgres_payment(Context& context) {
         {"an `execute` handler", "req/s", [&] { return rate_of(plain, executes); }},
     });
     context.at_least("payment-to-execute", ratio(figures[0], figures[1]), {.aim = 0.6});
-    context.at_most("payment-commits", commits_for(place, calls_step), {.count = 5, .aim = 5});
+    context.at_most("payment-commits", commits_for(place, calls_step), {.count = 4, .aim = 4});
     context.at_most("payment-execute-commits", commits_for(plain, executes), {.count = 3, .aim = 3});
 }
 

@@ -57,7 +57,7 @@ void postgres_steps(Context& context) {
     const double before = commits_of(engine);
     (void)rate_of(checkout, all_steps, 1);
     context.at_most("steps-commits", (commits_of(engine) - before) / static_cast<double>(total),
-                    {.count = 11, .aim = 8});
+                    {.count = 8, .aim = 8});
 }
 
 }  // namespace nebis::bench

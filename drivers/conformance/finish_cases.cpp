@@ -217,6 +217,40 @@ void one_asks(StoreBench& b) {
              "finish settles a reserved UNKNOWN row");
 }
 
+void journal_needs_its_insert(StoreBench& b) {
+    const Response first = response("first"), stale = response("stale");
+    FinishRequest journal;
+    journal.trace_id = "request";
+    journal.version = b.acquire(journal.trace_id, owner(1));
+    journal.owner = owner(1);
+    journal.status = RecordStatus::processing;
+    journal.from_unknown = false;
+    journal.response = &first;
+    journal.retention_millis = 70'000;
+    const Record before = b.row("request");
+    const BeginOutcome claimed = b.begin("step", owner(2), {.journal = &journal});
+    b.expect(claimed.kind == BeginOutcome::Kind::acquired, "a begin with a journal acquires a new key");
+    const Record after = b.row("request", &b.other_session());
+    b.expect((after.response == first) == claimed.wrote_journal, "`wrote_journal` says whether it was written");
+    b.expect(after.status == RecordStatus::processing && after.lease_expire_time == before.lease_expire_time,
+             "a journal changes neither the status nor the lease");
+
+    journal.response = &stale;
+    const auto expect_unwritten = [&](const BeginOutcome& out, const char* rule) {
+        b.expect(!out.wrote_journal && b.row("request").response != stale, rule);
+    };
+    expect_unwritten(b.begin("step", owner(2), {.journal = &journal}), "a repeated begin writes no journal");
+    b.finish("step", claimed.version, owner(2), RecordStatus::fail);
+    expect_unwritten(b.begin("step", owner(2), {.journal = &journal}), "a take-over writes no journal");
+    expect_unwritten(b.begin("late", owner(3), {.not_after = 1, .journal = &journal}),
+                     "a late begin writes no journal");
+    journal.owner = owner(9);
+    expect_unwritten(b.begin("other", owner(4), {.journal = &journal}), "only the row's owner writes a journal");
+    journal.owner = owner(1);
+    b.finish("request", journal.version, owner(1), RecordStatus::unknown);
+    expect_unwritten(b.begin("ended", owner(5), {.journal = &journal}), "a journal needs a PROCESSING row");
+}
+
 }  // namespace
 
 std::vector<StoreCase> finish_cases() {
@@ -230,6 +264,7 @@ std::vector<StoreCase> finish_cases() {
         {"finish_owner_may_be_late", owner_may_finish_late},
         {"finish_taken_over_attempt_is_fenced_off", taken_over_attempt_is_fenced_off},
         {"finish_outcome_ref_and_owner", outcome_ref_and_owner},
+        {"finish_journal_needs_its_insert", journal_needs_its_insert},
         {"renew_prolongs", renew_prolongs},
         {"renew_late_is_renewed_while_ours", renew_late_is_renewed_while_ours},
         {"renew_is_lost", renew_is_lost},

@@ -65,6 +65,7 @@ Result<BeginOutcome> StoreBench::try_begin(std::string_view key, const Owner& ow
     request.not_after = how.not_after;
     request.instance = how.instance;
     request.request_snapshot = how.snapshot;
+    request.journal = how.journal;
     Result<BeginOutcome> out = Error(ErrorKind::internal, "not set");
     (session ? *session : *session_).begin({&request, 1}, {&out, 1}, soon());
     return out;

@@ -25,6 +25,7 @@ struct Try {
     std::string_view operation = "order";
     std::string_view instance = "node-1";
     std::string_view snapshot = "{}";
+    const FinishRequest* journal = nullptr;
 };
 
 /// The optional fields of a finish.

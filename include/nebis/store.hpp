@@ -75,6 +75,8 @@ struct Record {
 
 // ---- begin
 
+struct FinishRequest;
+
 /// Claims a key by inserting a PROCESSING or MARKED row. If the key already has a row:
 ///
 /// - A final row past `expire_time` is replaced, whatever its request hash. The request counts as new.
@@ -103,6 +105,9 @@ struct BeginRequest {
     StoreMillis not_after = 0;
     std::string_view instance;
     std::string_view request_snapshot;
+    /// For a step: a finish of its request's row, from PROCESSING to PROCESSING with a response. A store may ignore
+    /// it. It may apply it only in the transaction in which this begin inserts a row, and without waiting for a lock.
+    const FinishRequest* journal = nullptr;
 };
 
 struct BeginOutcome {
@@ -124,6 +129,7 @@ struct BeginOutcome {
     bool took_over = false;             ///< acquired from an owner that had not finished (metric `recoveries`)
     bool counts_as_new = false;         ///< acquired by replacing an expired final row (metric `conflicts`)
     StoreMillis now = 0;                ///< the store's clock at the decision
+    bool wrote_journal = false;         ///< `BeginRequest::journal` was applied
 };
 
 // ---- finish

@@ -31,6 +31,9 @@ private:
     void own(BeginRequest& request) {
         for (auto* text : {&request.trace_id, &request.operation, &request.instance, &request.request_snapshot})
             own(*text);
+        if (!request.journal) return;
+        own(journals_.emplace_back(*request.journal));
+        request.journal = &journals_.back();
     }
     void own(FinishRequest& request) {
         own(request.trace_id);
@@ -48,6 +51,7 @@ private:
 
     std::deque<std::string> texts_;
     std::deque<Response> responses_;
+    std::deque<FinishRequest> journals_;
     std::deque<CachedResult> results_;
 };
 

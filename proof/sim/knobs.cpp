@@ -93,6 +93,7 @@ const std::vector<Row>& rows() {
         {KNOB(budget), {60, 30, 100}, false, "budget-millis"},  // percent of the lease
         {KNOB(default_budget), {0, 0, 1}},
         {KNOB(watches), {0, 1}},
+        {KNOB(journal_in_claim), {0, 1, 1, 1}},
         {KNOB(local_cache), {0, 0, 200, 2000}, false, "local-cache-millis"},
         {KNOB(batch_max), {64, 1, 2, 5}, false, "batch-max"},
         {KNOB(queue_max), {10'000, 10'000, 2, 5}, false, "limits.queue-max"},

@@ -55,9 +55,10 @@ struct Plan {
     std::int64_t lease = 0, renew = 0, lease_max = 0, retention = 0, duplicates_wait = 0, wait = 0, budget = 0,
                  local_cache = 0, batch_max = 0, queue_max = 0, sessions = 0, attempts_max = 0, flood_filter = 0,
                  scheduler = 0, processing_timeout = 0, own_rows = 0, breaker_failures = 0, breaker_open = 0, seals = 0;
-    std::int64_t default_budget = 0;  ///< 1: `budget-millis` is not set
-    std::int64_t watches = 0;         ///< 1: the driver can tell a slow server from a dead connection
-    std::int64_t census = 0;          ///< 1: the store counts its open records, and the gauges are compared with it
+    std::int64_t default_budget = 0;    ///< 1: `budget-millis` is not set
+    std::int64_t watches = 0;           ///< 1: the driver can tell a slow server from a dead connection
+    std::int64_t journal_in_claim = 0;  ///< 1: the store writes the journal that a step's claim carries
+    std::int64_t census = 0;            ///< 1: the store counts its open records, and the gauges are compared with it
 
     /// Those that are drawn from the table of settings, by their place in drawn_settings() (settings.hpp).
     static constexpr std::size_t most_settings = 40;

@@ -147,6 +147,10 @@ Result<BeginOutcome> RecordServer::begin(const BeginRequest& request, Node node)
     auto out = judge(request, row, claimed, acquired);
     claimed.node = node;
     if (acquired) write(request.trace_id, row, std::move(claimed));
+    const bool has_inserted = acquired && !row;
+    if (!request.journal || !writes_journals_ || !has_inserted || locked(request.journal->trace_id)) return out;
+    const auto written = finish(*request.journal);
+    if (out) out->wrote_journal = written && written->applied;
     return out;
 }
 

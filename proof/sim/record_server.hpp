@@ -24,7 +24,9 @@ class RecordServer {
 public:
     using Transaction = std::uint64_t;  ///< 0: none
 
-    explicit RecordServer(Evidence& evidence) : evidence_(evidence) {}
+    /// With `writes_journals`, it applies `BeginRequest::journal`.
+    explicit RecordServer(Evidence& evidence, bool writes_journals = false)
+        : evidence_(evidence), writes_journals_(writes_journals) {}
 
     protocol::StoreTime time() const;
     StoreMillis now() const { return time().millis; }
@@ -124,6 +126,7 @@ private:
     static proof::RowState state_of(const Row& row);
 
     Evidence& evidence_;
+    const bool writes_journals_;
     Nanos ahead_ = 0;
     Nanos last_change_ = 0;
     Rows rows_;

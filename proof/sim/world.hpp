@@ -55,7 +55,7 @@ struct World {
     explicit World(const Plan& with)
         : plan(with),
           services(services_of(with)),
-          records(evidence),
+          records(evidence, with.journal_in_claim != 0),
           locks(plan),
           to_store(plan, "store", evidence),
           to_gate(plan, "gate", evidence),

@@ -6,6 +6,7 @@
 #include "nebis/testing.hpp"
 
 #include <algorithm>
+#include <forward_list>
 #include <utility>
 #include <vector>
 
@@ -25,6 +26,10 @@ struct Prepared {
     }
 };
 
+struct PreparedBegins : Prepared<BeginRequest, std::string> {
+    std::forward_list<std::pair<FinishRequest, Response>> journals;
+};
+
 /// Fails every request of a batch that was not sent to the store.
 template <class Outcome>
 void fill(std::span<Result<Outcome>> out, const Error& error) {
@@ -37,7 +42,7 @@ public:
         : inner_(std::move(inner)), sealing_(std::move(sealing)) {}
 
     void begin(std::span<const BeginRequest> in, std::span<Result<BeginOutcome>> out, Deadline deadline) override {
-        Prepared<BeginRequest, std::string> prepared;
+        PreparedBegins prepared;
         if (auto ready = prepare(in, prepared); !ready) return fill(out, ready.error());
         inner_->begin(in, out, deadline);
         open(out, &BeginOutcome::record);
@@ -54,7 +59,7 @@ public:
                std::span<const BeginRequest> begins, std::span<Result<BeginOutcome>> begun,
                Deadline deadline) override {
         Prepared<FinishRequest, Response> responses;
-        Prepared<BeginRequest, std::string> requests;
+        PreparedBegins requests;
         auto ready = prepare(finishes, responses);
         if (ready) ready = prepare(begins, requests);
         if (!ready) {
@@ -117,13 +122,20 @@ private:
         return {};
     }
 
-    Result<void> prepare(std::span<const BeginRequest>& in, Prepared<BeginRequest, std::string>& prepared) const {
+    Result<void> prepare(std::span<const BeginRequest>& in, PreparedBegins& prepared) const {
         const auto changes = [this](const BeginRequest& one) {
-            return !one.request_snapshot.empty() && (sealing_->on() || is_sealed(one.request_snapshot));
+            return sealing_->on() ? one.journal || !one.request_snapshot.empty() : is_sealed(one.request_snapshot);
         };
         if (std::ranges::none_of(in, changes)) return {};
         prepared.take(in);
         for (BeginRequest& one : prepared.requests) {
+            if (one.journal && sealing_->on()) {
+                auto sealed = sealing_->seal(*one.journal->response, one.journal->trace_id, one.journal->version);
+                if (!sealed) return std::move(sealed).error();
+                auto& [write, journal] = prepared.journals.emplace_front(*one.journal, *std::move(sealed));
+                write.response = &journal;
+                one.journal = &write;
+            }
             if (one.request_snapshot.empty()) continue;
             if (!sealing_->on()) {
                 one.request_snapshot = kept_unsealed(one.request_snapshot);

@@ -51,6 +51,9 @@ struct StepStart {
     StepVerdict obstacle = {};
     std::vector<std::size_t> final_failures = {};  ///< from now on, these are replayed
     bool follows_failed_undo = false;
+
+    /// True if the step may start, and the journal needs to say nothing else about that.
+    bool is_plain() const noexcept { return !obstacle && final_failures.empty() && !follows_failed_undo; }
 };
 /// Judges a step that has been claimed, before its handler runs.
 StepStart judge_start(const RequestFacts& request, StepList steps, std::size_t next);

@@ -3,6 +3,7 @@ nebis_core_part(runtime
             admission/shared_observations.cpp
             attempt/classify_exception.cpp attempt/coordinator.cpp attempt/execution.cpp attempt/lease_renewer.cpp
             maintenance/standing_entries.cpp attempt/step_obstacles.cpp
+            attempt/journal_writes.cpp
             attempt/step_conclusion.cpp attempt/step_run.cpp attempt/stored_response.cpp attempt/write_marks.cpp
             backend/admin_client.cpp backend/batch_queue.cpp backend/gate_client.cpp backend/job.cpp backend/store_client.cpp
             backend/locked_records.cpp backend/store_pace.cpp

@@ -71,6 +71,25 @@ struct Plans {
             },
             handful);
         cheap(
+            "begin, with journals",
+            [&](StoreSession& session) {
+                const Response journal{200, {}, "journal", false};
+                std::vector<std::string> steps(fresh.size());
+                std::vector<FinishRequest> journals(fresh.size());
+                std::vector<BeginRequest> in;
+                for (std::size_t i = 0; i < fresh.size(); ++i) {
+                    steps[i] = fresh[i] + ".step";
+                    journals[i] = finish_of(fresh[i], begun[i]->version, journal);
+                    journals[i].status = RecordStatus::processing;
+                    journals[i].from_unknown = false;
+                    in.emplace_back(begin_of(steps[i])).journal = &journals[i];
+                }
+                std::vector<Result<BeginOutcome>> out(in.size(), Result<BeginOutcome>(BeginOutcome{}));
+                session.begin(in, out, soon());
+                for (const auto& one : out) EXPECT_TRUE(one && one->wrote_journal);
+            },
+            handful);
+        cheap(
             "finish",
             [&](StoreSession& session) {
                 const Response made{201, {}, "made", false};

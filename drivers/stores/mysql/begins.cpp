@@ -109,11 +109,11 @@ void Session::retry_without_bodies(std::span<const BeginRequest> in, Begun out, 
 }
 
 void Session::begin_batch(std::span<const BeginRequest> in, Begun out, Deadline deadline) {
-    if (in.size() == 1) {
+    if (in.size() == 1 && !in.front().journal) {
         if (const auto begun = begin_one(in, out, deadline); !begun) insert_each(in, out, begun.error(), deadline);
         return;
     }
-    if (looks_first_ == 0) {
+    if (looks_first_ == 0 || std::ranges::all_of(in, &BeginRequest::journal)) {
         const auto inserted = insert_all(in, out, deadline);
         if (inserted) return;
         if (!is_guard(inserted.error())) return insert_each(in, out, inserted.error(), deadline);
@@ -178,16 +178,7 @@ void Session::look_then_insert(std::span<const BeginRequest> in, Begun out, Dead
 }
 
 Result<void> Session::insert_all(std::span<const BeginRequest> in, Begun out, Deadline deadline) {
-    Script script;
-    write_open(script);
-    write_clock(script);
-    write_new(script, in);
-    const auto clock = script.statement("SELECT @ms,@v");
-    CommitLocks().add(in).write_commit(script);
-    const auto answers = run(script, deadline);
-    if (!answers) return answers.error();
-    settle_new(in, (*answers)[clock], out);
-    return {};
+    return finish_and_insert_all({}, {}, in, out, deadline);
 }
 
 void Session::insert_each(std::span<const BeginRequest> in, Begun out, const Error& of_batch, Deadline deadline) {
@@ -372,16 +363,29 @@ Result<void> Session::write_batch(std::span<const FinishRequest> finishes, Finis
 
 Result<void> Session::finish_and_insert_all(std::span<const FinishRequest> finishes, Finished finished,
                                             std::span<const BeginRequest> begins, Begun begun, Deadline deadline) {
+    // The script inserts all keys or fails, so it may write their journals. Of two updates of a row, the first counts.
+    std::vector<FinishRequest> updates(finishes.begin(), finishes.end());
+    for (const BeginRequest& one : begins)
+        if (one.journal) updates.push_back(*one.journal);
     Script script;
     write_open(script);
-    const auto held = write_finishes(script, finishes);
+    std::size_t held = 0;
+    if (updates.empty())
+        write_clock(script);
+    else
+        held = write_finishes(script, updates);
     write_new(script, begins);
     const auto clock = script.statement("SELECT @ms,@v");
-    CommitLocks().add(finishes).add(begins).write_commit(script);
+    CommitLocks().add(updates).add(begins).write_commit(script);
     auto answers = run(script, deadline);
     if (!answers) return std::move(answers).error();
     settle_new(begins, (*answers)[clock], begun);
-    settle_finishes((*answers)[held], finished);
+    if (updates.empty()) return {};
+    std::vector<Result<FinishOutcome>> updated(updates.size(), FinishOutcome{});
+    settle_finishes((*answers)[held], updated);
+    auto journal = std::ranges::copy_n(updated.begin(), std::ssize(finishes), finished.begin()).in;
+    for (std::size_t i = 0; i < begins.size(); ++i)
+        if (begins[i].journal) begun[i]->wrote_journal = (*journal++)->applied;
     return {};
 }
 

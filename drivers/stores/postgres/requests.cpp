@@ -41,6 +41,21 @@ Params new_rows(std::span<const BeginRequest> in) {
     return params;
 }
 
+void add_journals(Params& params, std::span<const BeginRequest> in) {
+    Array steps(bytea_type), keys(bytea_type), versions(int8_type), owners(bytea_type), responses(bytea_type),
+        retentions(int8_type);
+    for (const auto& one : in) {
+        if (!one.journal) continue;
+        steps.add(one.trace_id);
+        keys.add(one.journal->trace_id);
+        versions.add(to_signed(one.journal->version));
+        owners.add(bytes_of(one.journal->owner));
+        responses.add(payload::encode_response(*one.journal->response));
+        retentions.add(one.journal->retention_millis);
+    }
+    for (Array* column : {&steps, &keys, &versions, &owners, &responses, &retentions}) params.add(std::move(*column));
+}
+
 Params lapsed_rows(std::span<const LapsedRow> in, StoreMillis now) {
     Array keys(bytea_type), versions(int8_type), owners(bytea_type), times(int8_type);
     for (const auto& one : in) {

@@ -28,6 +28,8 @@ struct LapsedRow {
 /// Parameters for `look` and `lock`, from the requests at the indexes `which`.
 Params asked_rows(std::span<const BeginRequest> in, std::span<const std::size_t> which);
 Params new_rows(std::span<const BeginRequest> in);
+/// Adds what `Sql::insert_steps` takes after `new_rows`.
+void add_journals(Params& params, std::span<const BeginRequest> in);
 Params finished_rows(std::span<const FinishRequest> in);
 Params lapsed_rows(std::span<const LapsedRow> in, StoreMillis now);
 Params rewritten_rows(std::span<const RewriteRequest> in);

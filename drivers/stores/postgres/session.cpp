@@ -47,6 +47,17 @@ Params claimed_rows(std::span<const BeginRequest> in) {
     return params;
 }
 
+/// The statement that inserts a batch's new keys.
+struct Insert {
+    explicit Insert(std::span<const BeginRequest> in) : params(new_rows(in)) {
+        if (std::ranges::none_of(in, &BeginRequest::journal)) return;
+        sql = Sql::insert_steps;
+        add_journals(params, in);
+    }
+    Sql sql = Sql::insert_new;
+    Params params;
+};
+
 /// Handles an error that occurred before COMMIT was sent.
 Error before_commit(Error error, Connection* connection) {
     // Nothing was committed, but the transaction may still be open, so discard the connection.
@@ -97,8 +108,9 @@ void Session::begin(std::span<const BeginRequest> in, Begun out, Deadline deadli
 }
 
 Result<void> Session::begin_batch(std::span<const BeginRequest> in, Begun out, Deadline deadline) {
-    const Params fresh = new_rows(in), claimed = claimed_rows(in);
-    auto rows = run({{Sql::insert_new, &fresh}, {Sql::look_at_others, &claimed}}, deadline);
+    const Insert insert(in);
+    const Params claimed = claimed_rows(in);
+    auto rows = run({{insert.sql, &insert.params}, {Sql::look_at_others, &claimed}}, deadline);
     if (!rows) return std::move(rows).error();
     settle_begun(in, rows->at(0), rows->at(1), out, deadline);
     return {};
@@ -112,6 +124,7 @@ void Session::settle_begun(std::span<const BeginRequest> in, const Rows& inserte
                                          [](const BeginRequest& one, auto key) { return one.trace_id < key; });
         const auto i = static_cast<std::size_t>(at - in.begin());
         out[i] = acquired(static_cast<std::uint64_t>(inserted.number(row, 1)), 1, in[i].owner, inserted.number(row, 2));
+        out[i]->wrote_journal = in[i].journal && inserted.number(row, 3) == 1;
         done[i] = true;
     }
     std::vector<std::size_t> to_take_over, left;
@@ -219,8 +232,9 @@ Result<std::optional<StoreMillis>> Session::finish_waiting(const FinishRequest& 
 
 Result<void> Session::write_batch(std::span<const FinishRequest> finishes, Finished finished,
                                   std::span<const BeginRequest> begins, Begun begun, Deadline deadline) {
-    const Params done = finished_rows(finishes), fresh = new_rows(begins), claimed = claimed_rows(begins);
-    auto rows = run({{Sql::finish, &done}, {Sql::insert_new, &fresh}, {Sql::look_at_others, &claimed}}, deadline);
+    const Insert insert(begins);
+    const Params done = finished_rows(finishes), claimed = claimed_rows(begins);
+    auto rows = run({{Sql::finish, &done}, {insert.sql, &insert.params}, {Sql::look_at_others, &claimed}}, deadline);
     if (!rows) return std::move(rows).error();
     settle_finished(rows->at(0), finished);
     settle_begun(begins, rows->at(1), rows->at(2), begun, deadline);

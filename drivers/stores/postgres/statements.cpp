@@ -62,6 +62,15 @@ constexpr std::array texts{
          "n "
          "WHERE n.not_after = 0 OR n.millis <= n.not_after "
          "ON CONFLICT (trace_id) DO NOTHING RETURNING r.trace_id, r.version, r.update_time"},
+    // `insert_new` for a batch with journals. Its last column says whether the row's journal was written.
+    Text{"insert_steps",
+         "WITH claimed AS ($insert_new), held AS MATERIALIZED (SELECT g.*, c.update_time AS now FROM "
+         "unnest($11::bytea[], $12::bytea[], $13::int8[], $14::bytea[], $15::bytea[], $16::int8[]) AS g(step, "
+         "trace_id, version, owner, response, retention) JOIN claimed c ON c.trace_id = g.step JOIN @ r ON r.trace_id "
+         "= g.trace_id WHERE r.version = g.version AND r.owner = g.owner AND r.status + 0 = 0 FOR UPDATE OF r SKIP "
+         "LOCKED), written AS (UPDATE @ r SET response_body = g.response, update_time = g.now, expire_time = "
+         "greatest(g.now + g.retention, r.lease_expire_time) FROM held g WHERE r.trace_id = g.trace_id RETURNING "
+         "g.step) SELECT c.*, (c.trace_id IN (SELECT step FROM written))::int4::int8 FROM claimed c"},
     Text{"lock",
          "SELECT g.n, 0::int8, $told FROM unnest($1::bytea[], $2::bytea[]) WITH ORDINALITY AS g(trace_id, "
          "request_hash, n) "
@@ -331,6 +340,7 @@ const char* name_of(Sql sql) noexcept { return texts.at(static_cast<std::size_t>
 
 std::string text_of(Sql sql, const std::string& table) {
     std::string text(texts.at(static_cast<std::size_t>(sql)).sql);
+    replace(text, "$insert_new", texts.at(static_cast<std::size_t>(Sql::insert_new)).sql);
     replace(text, "@", '"' + table + '"');
     replace(text, "$archive", '"' + driver::archive_of(table) + '"');
     replace(text, "$turn", "pg_try_advisory_xact_lock(hashtextextended('nebis upkeep of $table', 0))");

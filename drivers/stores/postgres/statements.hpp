@@ -20,6 +20,7 @@ enum class Sql : std::uint8_t {
     await_standby,
     now,
     insert_new,
+    insert_steps,
     lock,
     take,
     lapse,

@@ -112,7 +112,12 @@ Result<BeginOutcome> Rows::begin(const BeginRequest& request, const StoreTime& n
         if (insert_.step() != SQLITE_DONE) return failed("begin a record");
         if (sqlite3_changes(handle_) == 1) {
             place_of(row.owner) = {row.owner, sqlite3_last_insert_rowid(handle_)};
-            return acquired(row, now);
+            out = acquired(row, now);
+            if (!request.journal) return out;
+            const auto written = finish(*request.journal, now);
+            if (!written && !(only_this_row(code_) && in_transaction())) return written.error();
+            out.wrote_journal = written && written->applied;
+            return out;
         }
     }
     auto outcome = begin_over(request, now, stalls);

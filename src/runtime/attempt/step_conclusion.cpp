@@ -165,16 +165,6 @@ std::vector<StepRun::Entry> StepRun::standing_effects() const {
     return standing_;
 }
 
-/// The journal no longer changes, so this write may be repeated after a failure.
-Result<void> StepRun::note_listing(std::uint64_t version) {
-    const std::lock_guard one_at_a_time(writing_);
-    std::unique_lock lock(mutex_);
-    journal_.listed_by = version;
-    Response journal = payload::journal_response(journal_);
-    lock.unlock();
-    return tracking_.write(std::move(journal));
-}
-
 payload::StepMark StepRun::worst_mark() const {
     if (!journal_.stop_reason.empty()) return {payload::StepMark::Kind::stopped};
     payload::StepMark worst;

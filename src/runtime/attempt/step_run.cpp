@@ -141,7 +141,14 @@ void StepRun::fix_path_to(std::size_t index, const protocol::StepStart& start) {
     if (start.follows_failed_undo) journal_.entries[index].follows_failed_undo = true;
 }
 
-Result<void> StepRun::note_start(std::size_t index) {
+void StepRun::mark_started(Entry& entry, std::size_t index) const {
+    entry.arguments = called_[index].arguments;
+    entry.state = State::started;
+    entry.wrote_nothing = entry.may_be_skipped = false;
+    entry.returned = protocol::Returned::success;
+}
+
+Result<bool> StepRun::note_start(std::size_t index) {
     if (closed_ || (!journal_.complete && kept_until_ && Clock::now() >= *kept_until_))
         return Error(ErrorKind::unavailable,
                      "the step did not start, because the time of its request's attempt is over");
@@ -152,42 +159,26 @@ Result<void> StepRun::note_start(std::size_t index) {
     if (has_record() && journal_.complete) start = protocol::judge_start(request_facts(), step_facts(), index);
     if (auto error = enforce(start.obstacle, index)) return *std::move(error);
     if (has_record()) fix_path_to(index, start);
-    entry.arguments = called_[index].arguments;
-    entry.state = State::started;
-    entry.wrote_nothing = entry.may_be_skipped = false;
-    entry.returned = protocol::Returned::success;
+    mark_started(entry, index);
     if (callback_undoes_ && entry.kind != StepKind::lookup) journal_.undoing = true;
-    must_write_ = must_write_ || (has_record() && journal_.complete);
-    return {};
+    const bool is_written = written_offer_ == index + 1 && start.is_plain() && !callback_undoes_;
+    return has_record() && journal_.complete && !is_written;
 }
 
 Result<void> StepRun::start(Id id) {
-    {
-        const std::lock_guard lock(mutex_);
-        if (auto noted = note_start(id - 1); !noted) return noted;
-    }
-    return write_journal();
-}
-
-/// Parallel steps share a write.
-Result<void> StepRun::write_journal() {
-    const std::lock_guard one_at_a_time(writing_);
     std::unique_lock lock(mutex_);
-    if (write_error_) return *write_error_;
-    if (!must_write_) return {};
-    Response journal = payload::journal_response(journal_);
-    must_write_ = false;
-    lock.unlock();
-    Result<void> written = tracking_.write(std::move(journal));
-    lock.lock();
-    if (written) return {};
-    return write_error_.emplace(std::move(written).error());
+    // The step has its row, so a late copy of its claim inserts nothing, and writes no journal.
+    if (unanswered_offer_ == id) unanswered_offer_ = 0;
+    const auto needs_write = note_start(id - 1);
+    if (!needs_write) return needs_write.error();
+    return *needs_write ? write_journal(lock) : Result<void>();
 }
 
 void StepRun::leave(Id id, Ending ending) {
     const std::lock_guard lock(mutex_);
     Entry& entry = journal_.entries.at(id - 1);
     Called& called = called_[id - 1];
+    if (written_offer_ == id) written_offer_ = 0;
     // An earlier attempt may have claimed the step, and died before it wrote the journal.
     const bool was_never_started = entry.state == State::not_started || entry.state == State::failed;
     if (was_never_started && ending.seen != Seen::not_started && has_record())
@@ -240,13 +231,10 @@ void StepRun::interrupt() {
 // ---- an effect of the handler itself
 
 Result<void> StepRun::mark_own_effect() {
-    {
-        const std::lock_guard lock(mutex_);
-        if (closed_) return Error(ErrorKind::unavailable, "the request's attempt is over");
-        journal_.own_effect = true;
-        must_write_ = must_write_ || has_record();
-    }
-    return write_journal();
+    std::unique_lock lock(mutex_);
+    if (closed_) return Error(ErrorKind::unavailable, "the request's attempt is over");
+    journal_.own_effect = true;
+    return has_record() ? write_journal(lock) : Result<void>();
 }
 
 void StepRun::set_own_effect(bool may_have_happened) {

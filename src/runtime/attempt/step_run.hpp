@@ -10,6 +10,7 @@
 #include "runtime/attempt/classify_exception.hpp"
 
 #include <chrono>
+#include <condition_variable>
 #include <exception>
 #include <functional>
 #include <map>
@@ -22,6 +23,7 @@
 namespace nebis::runtime {
 
 struct ExecutionState;
+class StoreClient;
 
 /// What `Request::step` points to.
 struct StepCall {
@@ -94,7 +96,17 @@ public:
         std::function<std::shared_ptr<const config::OperationSettings>(const std::string& name)> find_step;
         /// Writes the journal to the request's record. It blocks, and never throws.
         std::function<Result<void>(Response journal)> write;
+        /// Returns that write, which points into `journal`, if a claim that goes to `store` can carry it.
+        std::function<std::optional<FinishRequest>(const Response& journal, const StoreClient& store)> write_for;
     };
+
+    /// A write of the journal for a step's claim to carry. `write` points into the other members.
+    struct Offer {
+        std::string trace_id;
+        Response journal;
+        FinishRequest write;
+    };
+    enum class OfferEnd : std::uint8_t { written, ignored, unanswered };
 
     struct Conclusion {
         Classification result;
@@ -126,6 +138,9 @@ public:
     /// Notes the call, or says why it must not be made. `arguments` is their digest.
     Result<Id> enter(const config::OperationSettings& step, const std::string& item, std::string arguments);
     Entry entry(Id id) const;
+    /// Returns the journal as `start` would write it, or null. No other write begins until `end_offer`.
+    std::unique_ptr<const Offer> offer_journal(Id id, const StoreClient& store);
+    void end_offer(Id id, OfferEnd end) noexcept;
     /// Call it after the step's claim. The step's handler may run only if it succeeds. It blocks.
     Result<void> start(Id id);
     void leave(Id id, Ending ending);
@@ -187,7 +202,9 @@ private:
         bool stays = false, is_local = false, is_part = false;
     };
 
-    Result<void> write_journal();
+    // ---- journal_writes.cpp; these need `mutex_`
+    Result<void> write_journal(std::unique_lock<std::mutex>& lock);
+    Result<void> send_journal(std::unique_lock<std::mutex>& lock);
 
     /// Also reads the steps that this attempt has not called.
     void declare_all();
@@ -199,7 +216,9 @@ private:
     std::optional<Error> check_attempt();
     void note_action();
     void fix_path_to(std::size_t index, const protocol::StepStart& start);
-    Result<void> note_start(std::size_t index);
+    void mark_started(Entry& entry, std::size_t index) const;
+    /// Returns true if the journal must be written before the step runs.
+    Result<bool> note_start(std::size_t index);
 
     // ---- step_obstacles.cpp
     void declare(const config::OperationSettings& step);
@@ -229,7 +248,7 @@ private:
     const Inherited inherited_;
     std::optional<Clock::time_point> kept_until_;
 
-    std::mutex writing_;        ///< one write of the journal at a time; lock it before `mutex_`
+    std::condition_variable write_ended_;
     mutable std::mutex mutex_;  ///< guards the members below
     Tracking tracking_;
     payload::StepJournal& journal_ = tracking_.journal;
@@ -242,6 +261,9 @@ private:
     /// After a failed write there is no further one, which the failed one might overwrite if it arrives late.
     std::optional<Error> write_error_;
     bool must_write_ = false;
+    bool is_writing_ = false;  ///< there is one write of the journal at a time
+    Id written_offer_ = 0;     ///< the last write was this step's offer
+    Id unanswered_offer_ = 0;  ///< like `write_error_`, until this step has its claim
     bool acted_ = false, interrupted_ = false, callback_undoes_ = false, closed_ = false;
 };
 

@@ -134,6 +134,7 @@ Call::Next Call::from_store(StoreJob& job) {
 
 /// The job has no result: it was refused, never sent, or not answered in time.
 protocol::Event Call::lost_job(Error error) {
+    step_.claim_failed(error);
     if (correction_.pending()) return correction_failed(std::move(error));
     if (error.kind() == ErrorKind::maybe_applied) result_.pin();
     switch (action_.kind) {
@@ -202,10 +203,12 @@ Call::Next Call::begin(const Action& action) {
     claim_.open();
     const auto job = std::make_shared<StoreJob>(request, store_deadline(), shared_from_this());
     job->latest_not_after = reserved_until;
+    if (!options_.take_job) step_.offer_journal(*job);  // a job that waits for others would hold up parallel steps
     return to_store(job);
 }
 
 Call::Next Call::begun(Result<BeginOutcome> outcome) {
+    step_.claim_answered(outcome);
     if (!outcome) {
         const ErrorKind kind = outcome.error().kind();
         if (outcome.error().code() == shard_moved)

@@ -17,6 +17,6 @@ nebis_test(sql_slow_store_test SOURCES slow_setups_sql_test.cpp slow_store_sql_t
            LABELS integration kill TIMEOUT 300 TOGETHER)
 nebis_test(sql_crash_test SOURCES crash_test_sql_test.cpp LINK nebis_test_sql Nebis::sqlite LABELS integration kill TIMEOUT 300)
 # The kills come first, because they fork.
-nebis_test(sql_steps_test SOURCES steps_kills_sql_test.cpp steps_sql_test.cpp
+nebis_test(sql_steps_test SOURCES steps_kills_sql_test.cpp steps_sql_test.cpp round_trips_sql_test.cpp
            LINK nebis_test_sql Nebis::http Nebis::postgres Nebis::sqlite PostgreSQL::PostgreSQL
            LABELS integration kill TIMEOUT 300 TOGETHER)

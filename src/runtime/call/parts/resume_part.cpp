@@ -207,27 +207,40 @@ Result<void> ResumePart::prepare() {
     };
     tracking.may_resume = !abandoned || ctx_.request->saved->saved.complete;
     tracking.write = [this](Response journal) { return write_journal(std::move(journal)); };
+    tracking.write_for = [this](const Response& journal, const StoreClient& store) {
+        return &store == &ctx_.store() && fits_record(journal) ? std::optional(journal_write(journal)) : std::nullopt;
+    };
     run.track(std::move(tracking));
     return {};
 }
 
+bool ResumePart::fits_record(const Response& journal) const noexcept {
+    return journal.body.size() <= std::min(max_journal_bytes, payload::largest_body(ctx_.store().response_limit()) / 2);
+}
+
 /// The write applies only while this attempt has the record. So a paused owner starts nothing that its successor
 /// cannot see.
+FinishRequest ResumePart::journal_write(const Response& journal) const noexcept {
+    FinishRequest note;
+    note.trace_id = ctx_.execution.trace_id;
+    note.version = ctx_.execution.version.load(std::memory_order_acquire);
+    note.owner = ctx_.execution.owner;
+    note.status = RecordStatus::processing;
+    note.from_unknown = false;
+    note.response = &journal;
+    note.retention_millis = ctx_.settings().retention.count();
+    return note;
+}
+
 Result<void> ResumePart::write_journal(Response journal) const noexcept try {
-    if (journal.body.size() > std::min(max_journal_bytes, payload::largest_body(ctx_.store().response_limit()) / 2))
+    if (!fits_record(journal))
         return Error(ErrorKind::misconfigured, "the list of this request's steps is too large for its record", {},
                      "use shorter items, or split the request")
             .with_code("too-many-steps");
     const auto kept =
         std::make_shared<const std::pair<std::string, Response>>(ctx_.execution.trace_id, std::move(journal));
-    FinishRequest note;
+    FinishRequest note = journal_write(kept->second);
     note.trace_id = kept->first;
-    note.version = ctx_.execution.version.load(std::memory_order_acquire);
-    note.owner = ctx_.execution.owner;
-    note.status = RecordStatus::processing;
-    note.from_unknown = false;
-    note.response = &kept->second;
-    note.retention_millis = ctx_.settings().retention.count();
     const auto written = finish_patiently(ctx_.store(), note, ctx_.own_budget(), kept);
     if (!written)
         return Error(ErrorKind::unavailable,

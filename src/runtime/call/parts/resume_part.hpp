@@ -56,6 +56,8 @@ private:
     std::chrono::milliseconds time_kept(const Record& record, const payload::StoredSteps& stored,
                                         StoreMillis now) const;
     Result<StepRun::Found> read_step(payload::JournalEntry& entry) const;
+    bool fits_record(const Response& journal) const noexcept;
+    FinishRequest journal_write(const Response& journal) const noexcept;
     Result<void> write_journal(Response journal) const noexcept;
 
     CallContext& ctx_;

@@ -205,6 +205,29 @@ std::optional<Answer> StepPart::replay(const std::function<BeginRequest()>& clai
 
 // ---- a new attempt
 
+void StepPart::offer_journal(StoreJob& claim) {
+    if (!parent_ || offer_ || ctx_.rules().claim_inside) return;
+    offer_ = parent_->steps->offer_journal(id_, ctx_.store());
+    if (!offer_) return;
+    is_offer_open_ = true;
+    std::get<BeginRequest>(claim.in).journal = &offer_->write;
+    claim.bytes = offer_->journal.body.size();
+}
+
+void StepPart::claim_answered(const Result<BeginOutcome>& outcome) noexcept {
+    if (!outcome) return claim_failed(outcome.error());
+    end_offer(outcome->wrote_journal ? StepRun::OfferEnd::written : StepRun::OfferEnd::ignored);
+}
+
+void StepPart::claim_failed(const Error& error) noexcept {
+    end_offer(error.kind() == ErrorKind::maybe_applied ? StepRun::OfferEnd::unanswered : StepRun::OfferEnd::ignored);
+}
+
+/// A call that has run out of memory may go on without a reply to its claim. So each later stage ends the offer too.
+void StepPart::end_offer(StepRun::OfferEnd end) noexcept {
+    if (std::exchange(is_offer_open_, false)) parent_->steps->end_offer(id_, end);
+}
+
 void StepPart::claimed(bool took_over) noexcept {
     const config::OperationSettings& settings = ctx_.settings();
     if (!parent_ || settings.step_kind == StepKind::lookup) return;
@@ -213,6 +236,7 @@ void StepPart::claimed(bool took_over) noexcept {
 }
 
 Result<void> StepPart::prepare() {
+    end_offer(StepRun::OfferEnd::unanswered);
     if (auto late = reason_not_to_start()) return *std::move(late);
     return parent_->steps->start(id_);
 }
@@ -264,6 +288,7 @@ StepRun::Ending StepPart::ending_of(const AttemptResult& result, const Answer& a
 /// Without memory the step stays "running", which leaves its request unfinished.
 void StepPart::report(const AttemptResult& result, Answer& answer) noexcept try {
     if (!parent_) return;
+    end_offer(StepRun::OfferEnd::unanswered);
     StepRun::Ending ending = ending_of(result, answer);
     answer.step_id = id_;
     StepRun& run = *parent_->steps;

@@ -15,6 +15,9 @@ std::optional<Error> admit_step(const EngineContext& engine, OperationState& ope
 class StepPart {
 public:
     StepPart(CallContext& context, const AnswerBuilder& answers) noexcept : ctx_(context), answers_(answers) {}
+    ~StepPart() { end_offer(StepRun::OfferEnd::unanswered); }
+    StepPart(const StepPart&) = delete;
+    StepPart& operator=(const StepPart&) = delete;
 
     void adopt(StepRun::Id id);
     bool is_step() const noexcept { return parent_ != nullptr; }
@@ -26,6 +29,11 @@ public:
     /// points into `call`. It blocks.
     std::optional<Answer> replay(const std::function<BeginRequest()>& claim, const std::shared_ptr<const void>& call);
 
+    /// Lets the step's first claim carry its request's journal. The job then points into this object.
+    void offer_journal(StoreJob& claim);
+    /// Takes the reply to a claim, or the reason why there is none.
+    void claim_answered(const Result<BeginOutcome>& outcome) noexcept;
+    void claim_failed(const Error& error) noexcept;
     /// `took_over`: the earlier attempt of this record may have had no end.
     void claimed(bool took_over) noexcept;
     /// Enters the claimed step in its request's journal. The handler may run only if it succeeds. It blocks.
@@ -35,18 +43,24 @@ public:
     /// Tells the request how the step has ended.
     void report(const AttemptResult& result, Answer& answer) noexcept;
     /// Lets the request end and free its memory while this call goes on.
-    void release_request() noexcept { parent_ = nullptr; }
+    void release_request() noexcept {
+        end_offer(StepRun::OfferEnd::unanswered);
+        parent_ = nullptr;
+    }
 
 private:
     Answer replay_failure(const StepRun::Entry& entry) const;
     Answer hold_lost_step(const BeginRequest& claim, const StoreDeadline& deadline,
                           const std::shared_ptr<const void>& call) const;
     StepRun::Ending ending_of(const AttemptResult& result, const Answer& answer) const;
+    void end_offer(StepRun::OfferEnd end) noexcept;
 
     CallContext& ctx_;
     const AnswerBuilder& answers_;
     std::shared_ptr<ExecutionState> parent_;
     StepRun::Id id_ = 0;
+    std::unique_ptr<const StepRun::Offer> offer_;
+    bool is_offer_open_ = false;
     bool must_replay_ = false;
     /// An earlier try may have had the effect, so a failure of this one is no evidence that there is none.
     bool repeats_unknown_try_ = false;
