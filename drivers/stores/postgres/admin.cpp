@@ -57,6 +57,7 @@ public:
     std::string now() const override { return "((date_part('epoch', statement_timestamp()) * 1000000)::int8 / 1000)"; }
 
     bool has_lateral() const override { return true; }
+    bool has_writing_queries() const noexcept override { return true; }
 
     std::string delete_first(std::string_view table, const std::string& condition, std::size_t limit) const override {
         const std::string name(table);

@@ -50,11 +50,9 @@ Result<void> NoteStore::put(std::vector<Note> notes, Deadline deadline) const {
 
 Result<std::vector<Note>> NoteStore::get(std::string_view topic, std::string_view first, std::string_view last,
                                          std::size_t limit, Deadline deadline) const {
-    return client_->run(
-        [&](AdminSession& session, Deadline until) {
-            return session.notes(std::string(topic) + suffix_, first, last, limit, until);
-        },
-        deadline);
+    return client_->run([&](AdminSession& session,
+                            Deadline until) { return session.notes(stored_topic(topic), first, last, limit, until); },
+                        deadline);
 }
 
 Result<std::string> NoteStore::text(std::string_view topic, std::string_view name) const {

@@ -37,6 +37,8 @@ public:
     /// Returns the text of one note; empty if there is none.
     Result<std::string> text(std::string_view topic, std::string_view name) const;
 
+    /// The name under which the store keeps a topic.
+    std::string stored_topic(std::string_view topic) const { return std::string(topic) + suffix_; }
     /// The topic of a stored note as it was given to `put`; empty if the note is not this fleet's.
     std::string_view topic_of(const Note& stored) const noexcept {
         const std::string_view topic = stored.topic;

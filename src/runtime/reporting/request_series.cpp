@@ -6,6 +6,7 @@
 #include "base/number.hpp"
 #include "identify/senders/sender.hpp"
 #include "identify/visitor.hpp"
+#include "protocol/change_counter.hpp"
 
 #include <algorithm>
 #include <string>
@@ -43,28 +44,43 @@ std::uint64_t first_series_of_this_hour() {
     return static_cast<std::uint64_t>(wall_clock() / hour) << 32U;
 }
 
+std::optional<std::uint64_t> series_in(std::string_view text) {
+    if (!text.starts_with(series_prefix)) return std::nullopt;
+    text.remove_prefix(series_prefix.size());
+    return base::parse_number<std::uint64_t>(text.substr(0, text.find(',')));
+}
+
+Result<std::string> count_change(AdminSession& session, const protocol::CountedNote& counted, Deadline deadline) {
+    if (auto* const counter = dynamic_cast<protocol::ChangeCounter*>(&session); counter && counter->counts_changes())
+        return counter->count_change(counted, deadline);
+    Note note = counted.first;
+    auto found = session.notes(note.topic, note.name, note.name, 1, deadline);
+    if (!found) return std::move(found).error();
+    if (const auto series = found->empty() ? std::nullopt : series_in(found->front().text)) {
+        if (found->front().text.ends_with(counted.suffix)) return std::move(found->front().text);
+        note.text = counted.prefix + std::to_string(*series + 1) + counted.suffix;
+    }
+    if (auto written = session.put_notes({&note, 1}, deadline); !written) return std::move(written).error();
+    return std::move(note.text);
+}
+
 }  // namespace
 
 Result<std::uint64_t> note_latest_request(const NoteStore& notes, const Request& request, std::string_view trace_id,
                                           std::chrono::milliseconds keep, Deadline deadline) {
-    const std::string caller = caller_digest(request);
-    const std::string suffix = R"(,"request":")" + short_digest(trace_id) + R"("})";
-    const auto found = notes.get(latest_request_topic, caller, caller, 1, deadline);
-    if (!found) return found.error();
-
-    std::uint64_t series = first_series_of_this_hour();
-    if (!found->empty() && found->front().text.starts_with(series_prefix)) {
-        const std::string_view rest = std::string_view(found->front().text).substr(series_prefix.size());
-        series = base::parse_number<std::uint64_t>(rest.substr(0, rest.find(','))).value_or(series);
-        if (rest.ends_with(suffix)) return series;
-    }
-    ++series;
-    const Note note{.topic = std::string(latest_request_topic),
-                    .name = caller,
-                    .text = std::string(series_prefix) + std::to_string(series) + suffix,
-                    .keep_millis = std::max<std::chrono::milliseconds>(keep, std::chrono::hours(1)).count()};
-    if (auto written = notes.put({note}, deadline); !written) return std::move(written).error();
-    return series;
+    const std::string prefix(series_prefix), suffix = R"(,"request":")" + short_digest(trace_id) + R"("})";
+    const std::uint64_t first_series = first_series_of_this_hour() + 1;
+    const protocol::CountedNote note{
+        .first = {.topic = notes.stored_topic(latest_request_topic),
+                  .name = caller_digest(request),
+                  .text = prefix + std::to_string(first_series) + suffix,
+                  .keep_millis = std::max<std::chrono::milliseconds>(keep, std::chrono::hours(1)).count()},
+        .prefix = prefix,
+        .suffix = suffix};
+    const auto text = notes.client().run(
+        [&](AdminSession& session, Deadline until) { return count_change(session, note, until); }, deadline);
+    if (!text) return text.error();
+    return series_in(*text).value_or(first_series);
 }
 
 }  // namespace nebis::runtime

@@ -70,6 +70,8 @@ public:
     /// Selects the notes that follow this one in the order of their primary key.
     std::string notes_after(const std::string& topic, const std::string& name) const;
     virtual std::string upsert(const Upsert& rows) const { return rows.on_conflict(); }
+    /// True if `read` takes PostgreSQL's WITH queries that write. They must be safe to repeat.
+    virtual bool has_writing_queries() const noexcept { return false; }
     /// The maximum number of search entries in one commit.
     virtual std::size_t entries_per_commit() const { return 1000; }
 

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // The statements on idempotent_search, idempotent_note and idempotent_audit.
+#include "protocol/change_counter.hpp"
 #include "sql/admin/dialect.hpp"
 #include "sql/admin/record_lists.hpp"
 #include "sql/admin/transfer.hpp"
 
 #include <algorithm>
+#include <format>
 #include <tuple>
 
 namespace nebis::driver {
@@ -40,7 +42,7 @@ AuditEntry audit_entry_of(SqlRow& row) {
             .detail = text(10)};
 }
 
-class SqlAdminSession final : public AdminSession, public SqlTransfer {
+class SqlAdminSession final : public AdminSession, public SqlTransfer, public protocol::ChangeCounter {
 public:
     SqlAdminSession(std::unique_ptr<AdminDialect> dialect, AdminTables tables)
         : SqlTransfer(*dialect, tables), sql_(std::move(dialect)), tables_(std::move(tables)) {}
@@ -147,6 +149,28 @@ public:
         for (SqlRow& row : *rows)
             found.push_back({std::string(topic), std::move(row[0].bytes), std::move(row[1].bytes)});
         return found;
+    }
+
+    bool counts_changes() const noexcept override { return sql_->has_writing_queries(); }
+
+    Result<std::string> count_change(const protocol::CountedNote& note, Deadline deadline) override {
+        // A copy of the request may write the suffix after `same` has looked, so the update checks it again.
+        constexpr std::string_view query =
+            "WITH same AS (SELECT body FROM idempotent_note WHERE topic = {0} AND name = {1} AND expire_time + 0 > {5} "
+            "AND right(body, length({4})) = {4}), changed AS (INSERT INTO idempotent_note AS n (topic, name, body, "
+            "expire_time) SELECT {0}, {1}, {2}, {6} WHERE NOT EXISTS (SELECT FROM same) ON CONFLICT (topic, name) DO "
+            "UPDATE SET expire_time = excluded.expire_time, body = CASE WHEN n.expire_time <= {5} THEN excluded.body "
+            "WHEN right(n.body, length({4})) = {4} THEN n.body ELSE coalesce({3} || (substring(n.body FROM "
+            "'([0-9]+),')::numeric + 1) || {4}, excluded.body) END RETURNING body) "
+            "SELECT body FROM same UNION ALL SELECT body FROM changed";
+        const Note& first = note.first;
+        auto rows = read(
+            std::format(query, sql_->text(first.topic), sql_->text(first.name), sql_->text(first.text),
+                        sql_->text(note.prefix), sql_->text(note.suffix), sql_->now(), in_millis(first.keep_millis)),
+            deadline);
+        if (!rows) return std::move(rows).error();
+        if (rows->empty()) return Error(ErrorKind::misconfigured, "a trigger or policy has dropped a note");
+        return std::move(rows->front().front().bytes);
     }
 
     Result<void> put_audit(const AuditEntry& entry, Deadline deadline) override {
