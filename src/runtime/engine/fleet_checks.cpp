@@ -90,16 +90,21 @@ Result<std::string> stored_table_id(AdminClient& admin, const std::string& table
 }
 
 Result<std::vector<bool>> check_shards(const EngineContext& context, const config::OperationSettings& settings,
-                                       const std::vector<Shard>& shards) {
+                                       const std::vector<Shard>& shards, KnownTables& known) {
     const auto tables = config::record_tables_of(settings);
     const auto count = static_cast<std::uint32_t>(tables.size());
     std::vector<bool> split(count % 2 == 0 ? count / 2 : 0, true);
     if (!context.settings.key_rule_guard || settings.enforcement != Enforcement::enforce) return split;
     for (std::uint32_t i = 0; i < count; ++i) {
         const std::string share = shard_note(tables, i, count);
+        std::string& agreed = known[{shards[i].store.get(), tables[i].table}].share;
+        if (agreed == share) continue;
         auto stored = agree(context, *shards[i].store, shard_name(tables[i].table), share, false);
         if (!stored) return std::move(stored).error();
-        if (*stored == share) continue;
+        if (*stored == share) {
+            agreed = share;
+            continue;
+        }
         if (i < split.size() && *stored == shard_note(tables, i, count / 2)) {
             split[i] = false;
             continue;

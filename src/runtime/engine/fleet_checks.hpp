@@ -6,17 +6,26 @@
 #include "runtime/context/shard_map.hpp"
 #include "runtime/reporting/note_store.hpp"
 
+#include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 /// Checks that this instance derives and shards keys like the other instances, by comparing with what the store has
 /// recorded. An instance that differs would run requests a second time.
 namespace nebis::runtime {
 
+/// What one registration has found out about a record table, so that the next ones need not ask.
+struct TableFacts {
+    std::string id;
+    std::string share;  ///< of the keys, once it agrees with the configuration
+};
+using KnownTables = std::map<std::pair<const StoreClient*, std::string>, TableFacts>;
+
 /// Checks that each table holds the configured share of the keys. Returns, for each table of the first half, whether
 /// it has been split.
 Result<std::vector<bool>> check_shards(const EngineContext& context, const config::OperationSettings& settings,
-                                       const std::vector<Shard>& shards);
+                                       const std::vector<Shard>& shards, KnownTables& known);
 
 /// Checks the key rule. Returns the configured identifier, adjusted to the rule that the store has recorded.
 Result<identify::Identifier> check_key_rule(const EngineContext& context, const config::OperationSettings& settings,

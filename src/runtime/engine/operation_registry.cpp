@@ -6,7 +6,6 @@
 #include "runtime/context/gate_use.hpp"
 #include "runtime/engine/earlier_records.hpp"
 #include "runtime/engine/extension_lookup.hpp"
-#include "runtime/engine/fleet_checks.hpp"
 #include "runtime/engine/startup_advice.hpp"
 #include "runtime/reporting/old_key_review.hpp"
 
@@ -125,6 +124,7 @@ Result<OperationRegistry::States> OperationRegistry::replace(const config::Setti
     const Arrival own;
     const auto arrival = [&](std::size_t i) -> const Arrival& { return arrivals.empty() ? own : arrivals[i]; };
     const std::lock_guard one_at_a_time(adding_);
+    if (reload) tables_.clear();
     // Building an operation may record its key rule in the store, so all settings are checked first.
     States states;
     for (const Policy& policy : policies) {
@@ -246,7 +246,7 @@ Result<std::shared_ptr<OperationState>> OperationRegistry::build(const config::S
     if (!shards) return std::move(shards).error();
     if (handler)
         if (auto error = check_runner(global, *settings, *shards, handler->runner)) return *std::move(error);
-    auto split = check_shards(context_, *settings, *shards);
+    auto split = check_shards(context_, *settings, *shards, tables_);
     if (!split) return std::move(split).error();
     const bool shared_gate = *gate && (*gate)->shared();
     const auto id = table_id(*settings, shards->front(), shared_gate);
@@ -354,7 +354,10 @@ Result<std::string> OperationRegistry::table_id(const config::OperationSettings&
         return std::string();
     const std::string table = config::record_tables_of(settings).front().table;
     if (!context_.settings.reporting.admin_tables) return table;
+    std::string& known = tables_[{first.store.get(), table}].id;
+    if (!known.empty()) return known;
     auto id = agree_on_table_id(context_, *first.store, table);
+    if (id) known = *id;
     if (id || is_outage(id.error())) return id;
     // The store need not be writable here: its key rules may be complete, or turned off.
     log_warning("configuration", settings.operation,

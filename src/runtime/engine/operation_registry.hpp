@@ -4,6 +4,7 @@
 #include "runtime/context/handler_checks.hpp"
 #include "runtime/context/operation_state.hpp"
 #include "runtime/engine/backends.hpp"
+#include "runtime/engine/fleet_checks.hpp"
 #include "runtime/reporting/note_store.hpp"
 
 #include <map>
@@ -79,7 +80,8 @@ private:
     Backends& backends_;
     const NoteStore* notes_ = nullptr;
     std::mutex& mutex_;
-    std::mutex adding_;  ///< one registration at a time; taken before `mutex_`
+    std::mutex adding_;   ///< one registration at a time; taken before `mutex_`
+    KnownTables tables_;  ///< guarded by `adding_`; a reload forgets them
     Operations operations_;
     /// Warnings, each with the name of the `operations` section that it reports as unused, if any.
     std::vector<std::pair<std::string, std::string>> advice_;
