@@ -25,6 +25,17 @@ Request request_of(const std::string& key) {
     return request;
 }
 
+/// The states in each row's journal: "s" is started, and "d" done.
+std::string journals_in(const std::vector<Record>& rows) {
+    std::string states;
+    for (const Record& row : rows) {
+        for (const auto& entry : payload::read_journal(row).entries) states += static_cast<char>(entry.state);
+        states += ';';
+    }
+    return states;
+}
+constexpr std::string_view one_by_one = "s;ds;dds;";
+
 class RoundTrips : public testing::TestWithParam<std::string> {
 protected:
     Engine open(std::shared_ptr<Store> store, std::vector<std::string> sets = {}) const {
@@ -39,8 +50,8 @@ protected:
         return open(std::make_shared<fakes::FaultyStore>(store_, faults_), std::move(sets));
     }
 
-    /// Runs an order with three steps. Returns for each how many started steps the stored journal had when it ran.
-    std::vector<std::size_t> place(
+    /// Runs an order with three steps. Returns its row as each of them found it.
+    std::vector<Record> place(
         const Engine& engine, const std::function<void()>& before_steps = [] {}) const {
         const Policy policy{.operation = "order", .key = header("Key"), .steps = {"a", "b", "c"}};
         const Operation order = engine.operation(policy).value();
@@ -50,12 +61,10 @@ protected:
             step.step_of = std::make_shared<const Policy>(policy);
             steps.push_back(engine.operation(step).value());
         }
-        std::vector<std::size_t> entries;
+        const RecordTable table(store_, table_);
+        std::vector<Record> rows;
         const Handler run_step([&](const Request&, Execution&) {
-            const auto journal = payload::read_journal(engine.inspect(order, request_of("1")).value().value());
-            EXPECT_TRUE(!journal.entries.empty() && journal.entries.back().state == protocol::StepStatus::started);
-            entries.push_back(journal.entries.size());
-            look_at_row_(engine.trace_id(order, request_of("1")).value());
+            rows.push_back(table.find(engine.trace_id(order, request_of("1")).value()).value().record.value());
             return made;
         });
         const Answer answer =
@@ -66,7 +75,7 @@ protected:
                            return made;
                        }));
         EXPECT_TRUE(answer.outcome == Outcome::fresh && answer.recorded) << answer.message;
-        return entries;
+        return rows;
     }
 
     std::shared_ptr<Store> new_store() const {
@@ -74,27 +83,23 @@ protected:
         return sqlite::store(sqlite::Database(sqlite::Options{.path = folder_.file("shop.db"), .create_schema = true}));
     }
 
-    const std::vector<std::size_t> one_by_one_{1, 2, 3};
     const TemporaryFolder folder_;
     const std::string table_ = RecordTable::fresh_name();
     const std::shared_ptr<Store> store_ = new_store();
     const std::shared_ptr<fakes::FaultPlan> faults_ = std::make_shared<fakes::FaultPlan>();
-    std::function<void(const std::string& trace_id)> look_at_row_ = [](const std::string&) {};
 };
 
 TEST_P(RoundTrips, a_steps_claim_writes_the_journal) {
-    EXPECT_EQ(place(open_with_faults()), one_by_one_);
+    EXPECT_EQ(journals_in(place(open_with_faults())), one_by_one);
     EXPECT_EQ(faults_->calls(StoreCall::begin), 4U);
     EXPECT_EQ(faults_->calls(StoreCall::finish), 4U);
 }
 
 TEST_P(RoundTrips, the_journal_in_a_claim_is_sealed) {
     const Engine engine = open_with_faults({"seal.keys.k1.secret=Zr4uN8eW1qK6xV3mG9tY2bC7hJ5pL0dFQm7vX2kP"});
-    const RecordTable table(store_, table_);
-    look_at_row_ = [&](const std::string& trace_id) {
-        EXPECT_EQ(table.find(trace_id).value().record.value().response.value().status, payload::sealed_status);
-    };
-    EXPECT_EQ(place(engine), one_by_one_);
+    const std::vector<Record> rows = place(engine);
+    EXPECT_EQ(rows.size(), 3U);
+    for (const Record& row : rows) EXPECT_EQ(row.response.value().status, payload::sealed_status);
     EXPECT_EQ(faults_->calls(StoreCall::finish), 4U);
 }
 
@@ -102,7 +107,7 @@ TEST_P(RoundTrips, the_journal_is_written_again_after_a_claim_without_a_reply) {
     const auto lose_second_reply = [&] {
         faults_->add({.call = StoreCall::begin, .kind = Fault::lose_reply, .nth = 2});
     };
-    EXPECT_EQ(place(open_with_faults(), lose_second_reply), one_by_one_);
+    EXPECT_EQ(journals_in(place(open_with_faults(), lose_second_reply)), one_by_one);
     EXPECT_EQ(faults_->calls(StoreCall::finish), 5U);
 }
 
@@ -110,7 +115,7 @@ TEST_P(RoundTrips, the_journal_is_written_after_a_lost_claim) {
     const auto lose_second_claim = [&] {
         faults_->add({.call = StoreCall::begin, .kind = Fault::lose_call, .nth = 2});
     };
-    EXPECT_EQ(place(open_with_faults(), lose_second_claim), one_by_one_);
+    EXPECT_EQ(journals_in(place(open_with_faults(), lose_second_claim)), one_by_one);
     EXPECT_EQ(faults_->calls(StoreCall::finish), 5U);
 }
 
