@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "request_log.hpp"
 
+#include "payload/response_format.hpp"
+#include "payload/step_journal.hpp"
+
 #include <algorithm>
 
 namespace nebis::sim::programs {
@@ -71,6 +74,22 @@ std::string check_standing(const RequestLog& log, const Attempts& attempts, cons
                         : "the request is listed without need";
 }
 
+/// From the moment that a step runs, each journal of its attempt must name it. A sealed journal is not checked.
+bool stays_in_journal(const RequestLog::Start& start, const proof::KeyHistory& history) {
+    const auto is_step = [&](const payload::JournalEntry& one) {
+        return one.name == start.name && one.item == start.item;
+    };
+    for (std::size_t i = start.row_changes - 1; i < history.rows.size(); ++i) {
+        const auto& row = history.rows[i].after;
+        if (!row || row->version != start.attempt || row->status != RecordStatus::processing) continue;
+        const auto response = payload::decode_response(row->response);
+        if (response && response->status == payload::sealed_status) continue;
+        const auto journal = response ? payload::decode_journal(response->body) : std::nullopt;
+        if (!journal || std::ranges::none_of(journal->entries, is_step)) return false;
+    }
+    return true;
+}
+
 std::optional<proof::Violation> check_attempts(const RequestLog& log, const proof::KeyHistory& history,
                                                const Attempts& attempts) {
     const Ledger ledger = ledger_of(log, attempts);
@@ -122,6 +141,9 @@ bool keeps_throwing(const RequestLog& log, const proof::KeyHistory& history) {
 }
 
 std::optional<proof::Violation> check_request(const RequestLog& log, const proof::KeyHistory& history) {
+    for (const RequestLog::Start& start : log.starts)
+        if (!stays_in_journal(start, history))
+            return proof::Violation{9, history.key, "the journal lacks the step " + start.name + ", which has run"};
     for (const Attempts& attempts : split_into_requests(history))
         if (auto violation = check_attempts(log, history, attempts)) return violation;
     return std::nullopt;

@@ -20,6 +20,13 @@ struct RequestLog {
     std::set<std::uint64_t> undone_by = {};                           ///< the attempts whose callback asked to end it
     std::set<std::uint64_t> cancelled = {};                           ///< those after which an operator ended it
 
+    struct Start {
+        std::uint64_t attempt = 0;    ///< of the request
+        std::size_t row_changes = 0;  ///< of the request's record, before the step's handler ran
+        std::string name, item;
+    };
+    std::vector<Start> starts = {};
+
     bool has_rows = false;                   ///< the program runs in a transaction
     std::vector<std::uint64_t> booked = {};  ///< the attempts whose rows have committed
 

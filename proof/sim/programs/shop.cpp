@@ -49,6 +49,9 @@ Response Shop::run(Try call, void* transaction, const Execution& execution) {
     call.key = execution.key();
     call.attempt = execution.fencing_token();
     world_.evidence.steps.at(call.trace_id).tokens[call.attempt] = call.request_attempt;
+    request(call.request)
+        .starts.push_back({call.request_attempt, world_.evidence.of(call.request).rows.size(),
+                           std::string(call.invocation.step), call.invocation.item});
     if (fails(30)) take_time(world_);
     const bool local = transaction || step_type(call.invocation.step).kind == StepKind::lookup;
     const StepResult result = local ? run_locally(call, transaction) : run_remotely(call);
