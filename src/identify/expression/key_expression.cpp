@@ -298,8 +298,8 @@ private:
             case Op::sha256:
                 return text(base::to_hex(nebis::base::sha256(take(join_key(parts(std::move(value), argument))))));
             case Op::substring: return substring(e, value);
-            case Op::length: return {.kind = Value::Kind::number, .text = std::to_string(length(value))};
-            default: return boolean(length(value) == 0);
+            case Op::length: return {.kind = Value::Kind::number, .text = std::to_string(length(value, argument))};
+            default: return boolean(length(value, argument) == 0);
         }
     }
 
@@ -336,10 +336,15 @@ private:
         return text(whole.substr(from, to - from));
     }
 
-    static std::size_t length(const Value& value) {
+    std::size_t length(const Value& value, const Expression& e) const {
         if (value.kind != Value::Kind::inner) return count_characters(plain_text(value));
-        std::size_t count = 0;
         const JsonTape& tape = *value.inner.tape;
+        // Stored keys have 0 for this length. With the true one, a retry would get another key and run again.
+        if (tape.folded() && tape[value.inner.index].text_size > 0)
+            refuse(
+                e, "key-invalid",
+                "cannot be counted in a JSON body above 256 KiB; send a smaller body, or make the key of other fields");
+        std::size_t count = 0;
         for (std::uint32_t i = value.inner.index + 1; i < tape[value.inner.index].end; i = tape[i].end) ++count;
         return count;
     }

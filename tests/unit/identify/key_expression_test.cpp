@@ -32,6 +32,23 @@ auto fails_on_order(std::string_view text) { return evaluate(text, call(order));
 
 TEST(KeyExpression, S3_the_articles_own) { EXPECT_EQ(on_order("#request.orderId + ':' + #request.userId"), "7:3"); }
 
+TEST(KeyExpression, a_group_in_a_large_body_is_not_taken_for_empty) {
+    const auto padded = [](std::size_t size) {
+        return Request{.content_type = "application/json",
+                       .body = R"({"items":[1,2],"tags":{"a":1},"none":[ ],"id":"abc"})" + std::string(size, ' ')};
+    };
+    const Request small = padded(0), large = padded(JsonTape::max_unfolded_bytes);
+    for (const char* text : {"#body.items.size()", "length(#body.tags)", "#body.items.isEmpty() ? 'a' : 'b'"}) {
+        EXPECT_TRUE(evaluate(text, small)) << text;
+        const Error error = error_of(evaluate(text, large));
+        EXPECT_EQ(error.code(), "key-invalid");
+        EXPECT_THAT(error.message(), HasSubstr("above 256 KiB"));
+    }
+    EXPECT_EQ(value_of(evaluate("#body.none.size()", large)), "0");
+    EXPECT_EQ(value_of(evaluate("#body.id.length()", large)), "3");
+    EXPECT_EQ(value_of(evaluate("#body.items[1]", large)), "2");
+}
+
 TEST(KeyExpression, S3_access) {
     EXPECT_EQ(on_order("#count"), "5");
     EXPECT_EQ(on_order("#request.nested.deep.id"), "x");
