@@ -66,7 +66,7 @@ class Jar(unittest.TestCase):
         listed = re.findall(r"\S+/\S+\.txt", (self.jar / "META-INF/THIRD-PARTY.txt").read_text())
         for name in listed:
             self.assertGreater(len((self.jar / name).read_bytes()), 500, name)
-        for library in "boost", "openssl", "zlib", "expat", "yaml-cpp", "mingw", "musl":
+        for library in "boost", "openssl", "zlib", "libzip", "expat", "utfcpp", "yaml-cpp", "mingw", "musl":
             self.assertIn(library, " ".join(listed))
 
     def test_is_in_the_maven_archive(self):

@@ -14,7 +14,7 @@ ZIG_VERSION = "0.17.1"
 # The release fixes the versions, which are those of the full library. Debian's mirrors drop superseded revisions, so
 # an exact revision cannot be pinned.
 SUITES = {"Debian": "bookworm", "Debian-Security": "bookworm-security"}
-SOURCE_PACKAGES = ("openssl", "zlib", "expat", "yaml-cpp", "prometheus-cpp")
+SOURCE_PACKAGES = ("openssl", "zlib", "libzip", "expat", "utfcpp", "yaml-cpp", "prometheus-cpp")
 
 
 def zig_folder() -> Path:

@@ -8,12 +8,15 @@ from pathlib import Path
 from .downloads import source_folder, source_version
 from .steps import ROOT, BuildError, cached, fingerprint, run
 from .targets import Target
-from .toolchain import toolchain
+from .toolchain import cmake_options, toolchain
 
 # Nebis needs digests, HMAC, AES-GCM and random bytes. "bulk" also turns off configuration files and loadable modules.
 # "atexit" would free OpenSSL's state while an engine's threads may still run.
 OPENSSL_WITHOUT = ("bulk", "atexit", "sock", "stdio", "legacy", "err", "autoerrinit", "scrypt", "rfc3779",
                    "secure-memory", "makedepend")
+LIBZIP_WITHOUT = ("BUILD_SHARED_LIBS", "BUILD_TOOLS", "BUILD_REGRESS", "BUILD_EXAMPLES", "BUILD_DOC", "ENABLE_BZIP2",
+                  "ENABLE_LZMA", "ENABLE_COMMONCRYPTO", "ENABLE_GNUTLS", "ENABLE_MBEDTLS", "ENABLE_OPENSSL",
+                  "ENABLE_WINDOWS_CRYPTO")
 
 
 @dataclass(frozen=True)
@@ -30,12 +33,13 @@ def recipes(target: Target) -> list[Recipe]:
     entropy = {"Linux": ("-DHAVE_GETRANDOM",), "Darwin": ("-DHAVE_ARC4RANDOM_BUF",), "Windows": ()}[target.system]
     return [
         # Without the definition, zlib takes macOS for the classic Mac OS, which had no fdopen.
-        Recipe("zlib", ".", ("adler32.c", "crc32.c", "inffast.c", "inflate.c", "inftrees.c", "zutil.c"),
-               ("-Dfdopen=fdopen",)),
+        Recipe("zlib", ".", ("adler32.c", "crc32.c", "deflate.c", "inffast.c", "inflate.c", "inftrees.c", "trees.c",
+                             "zutil.c"), ("-Dfdopen=fdopen",)),
         # The features are those of Debian's build, so that the same documents are accepted.
         Recipe("expat", "expat/lib", ("expat/lib/xmlparse.c", "expat/lib/xmlrole.c", "expat/lib/xmltok.c"),
                ("-DBYTEORDER=1234", "-DXML_DTD", "-DXML_GE=1", "-DXML_NS", "-DXML_CONTEXT_BYTES=1024", *entropy),
                {"expat_config.h": ""}),
+        Recipe("utfcpp", "source", ()),
         Recipe("yaml-cpp", "include", ("src/*.cpp",), ("-std=c++14", "-include", "cstdint")),
         Recipe("prometheus-cpp", "core/include", ("core/src/serializer.cc", "core/src/text_serializer.cc"),
                ("-std=c++14",), {"prometheus/detail/core_export.h": "#define PROMETHEUS_CPP_CORE_EXPORT\n"}),
@@ -69,8 +73,8 @@ def build_recipe(target: Target, recipe: Recipe) -> Path:
         copy_headers(source / recipe.include, prefix)
         for name, text in recipe.generated_headers.items():
             (prefix / "include" / name).write_text(text)
-        files = [file for pattern in recipe.sources for file in sorted(source.glob(pattern))]
-        archive(tools, recipe.package, files, recipe.flags, prefix)
+        if files := [file for pattern in recipe.sources for file in sorted(source.glob(pattern))]:
+            archive(tools, recipe.package, files, recipe.flags, prefix)
 
     return cached(f"{target.name}/{recipe.package}-{fingerprint(tools.name, recipe, source_version(recipe.package))}",
                   f"{target.name}: building {recipe.package}", build)
@@ -118,6 +122,23 @@ def build_openssl(target: Target, jobs: int) -> Path:
                   f"{target.name}: building libcrypto", build)
 
 
+def build_libzip(target: Target, zlib: Path, jobs: int) -> Path:
+    tools, source = toolchain(target), source_folder("libzip")
+    options = [*cmake_options(target), *(f"-D{feature}=OFF" for feature in LIBZIP_WITHOUT),
+               f"-DCMAKE_C_COMPILER={tools}/clang", "-DCMAKE_C_FLAGS=-w", "-DCMAKE_POLICY_VERSION_MINIMUM=3.10",
+               f"-DZLIB_INCLUDE_DIR={zlib}/include", f"-DZLIB_LIBRARY={zlib}/lib/libzlib.a",
+               "-DCMAKE_INSTALL_LIBDIR=lib"]
+
+    def build(prefix: Path) -> None:
+        with tempfile.TemporaryDirectory() as work:
+            run(["cmake", "-S", source, "-B", work, f"-DCMAKE_INSTALL_PREFIX={prefix}", *options])
+            run(["ninja", "-C", work, f"-j{jobs}", "install"])
+
+    return cached(f"{target.name}/libzip-{fingerprint(options, source_version('libzip'))}",
+                  f"{target.name}: building libzip", build)
+
+
 def build_libraries(target: Target, jobs: int) -> list[Path]:
-    return [*(build_recipe(target, recipe) for recipe in recipes(target)), build_boost(target),
+    built = {recipe.package: build_recipe(target, recipe) for recipe in recipes(target)}
+    return [*built.values(), build_libzip(target, built["zlib"], jobs), build_boost(target),
             build_openssl(target, jobs)]

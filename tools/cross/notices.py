@@ -5,8 +5,8 @@ from pathlib import Path
 from .downloads import ZIG_VERSION, source_folder, source_version, zig_folder
 from .libraries import boost_root
 
-IN_SOURCE_PACKAGES = {"openssl": "LICENSE.txt", "zlib": "LICENSE", "expat": "expat/COPYING", "yaml-cpp": "LICENSE",
-                      "prometheus-cpp": "LICENSE"}
+IN_SOURCE_PACKAGES = {"openssl": "LICENSE.txt", "zlib": "LICENSE", "libzip": "LICENSE", "expat": "expat/COPYING",
+                      "utfcpp": "LICENSE", "yaml-cpp": "LICENSE", "prometheus-cpp": "LICENSE"}
 # Zig's own runtime (compiler-rt and parts of the C library) includes code from musl on every target.
 IN_ZIG = {"zig": "LICENSE", "libcxx": "lib/libcxx/LICENSE.TXT", "libcxxabi": "lib/libcxxabi/LICENSE.TXT",
           "libunwind": "lib/libunwind/LICENSE.TXT", "musl": "lib/libc/musl/COPYRIGHT",

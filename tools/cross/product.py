@@ -8,18 +8,12 @@ from pathlib import Path
 from .libraries import build_libraries
 from .steps import ROOT, BuildError, run
 from .targets import Target
-from .toolchain import build_runtime, toolchain
+from .toolchain import build_runtime, cmake_options, toolchain
 
 
 def configure(target: Target, work: Path, prefixes: list[Path]) -> None:
-    tools = toolchain(target)
     variables = {
-        "CMAKE_SYSTEM_NAME": target.system,
-        "CMAKE_SYSTEM_PROCESSOR": target.processor,
-        "CMAKE_CXX_COMPILER": tools / "clang++",
-        "CMAKE_AR": tools / "ar",
-        "CMAKE_RANLIB": tools / "ranlib",
-        "CMAKE_BUILD_TYPE": "None",
+        "CMAKE_CXX_COMPILER": toolchain(target) / "clang++",
         "CMAKE_SHARED_LINKER_FLAGS": "-s",
         "CMAKE_EXE_LINKER_FLAGS": "-s -dynamic" if target.is_musl else "-s",
         # CMake's checks must not link: with their options, Zig would build a second runtime.
@@ -29,9 +23,7 @@ def configure(target: Target, work: Path, prefixes: list[Path]) -> None:
         "NEBIS_PORTABLE": "ON",
         "NEBIS_PORTABLE_PREFIXES": ";".join(map(str, prefixes)),
     }
-    if target.system == "Darwin":
-        variables["CMAKE_SYSTEM_VERSION"] = "22"  # the kernel of macOS 13
-    run(["cmake", "--fresh", "-GNinja", "-S", ROOT, "-B", work,
+    run(["cmake", "--fresh", *cmake_options(target), "-S", ROOT, "-B", work,
          *(f"-D{name}={value}" for name, value in variables.items())])
 
 

@@ -28,6 +28,13 @@ def toolchain(target: Target) -> Path:
                   f"{target.name}: setting up the compiler", write)
 
 
+def cmake_options(target: Target) -> list[str]:
+    tools = toolchain(target)
+    kernel = ["-DCMAKE_SYSTEM_VERSION=22"] if target.system == "Darwin" else []  # that of macOS 13
+    return ["-GNinja", f"-DCMAKE_SYSTEM_NAME={target.system}", f"-DCMAKE_SYSTEM_PROCESSOR={target.processor}", *kernel,
+            f"-DCMAKE_AR={tools}/ar", f"-DCMAKE_RANLIB={tools}/ranlib", "-DCMAKE_BUILD_TYPE=None"]
+
+
 def build_runtime(target: Target) -> None:
     """Zig builds the C and C++ runtimes during its first link, silently. This step does that with progress."""
     tools = toolchain(target)
