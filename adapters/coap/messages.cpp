@@ -5,6 +5,7 @@
 #include "base/digest.hpp"
 #include "base/exception_info.hpp"
 #include "base/number.hpp"
+#include "nebis/detail/defaults.hpp"
 
 #include <algorithm>
 #include <array>
@@ -149,7 +150,8 @@ void read_options(const coap_pdu_t* pdu, std::uint16_t key_option, Request& requ
             case COAP_OPTION_IF_NONE_MATCH: request.headers.push_back({"If-None-Match", "*"}); break;
             default:
                 if (iterator.number == key_option)
-                    request.headers.push_back({"Idempotency-Key", '"' + percent_encoded(value, plain) + '"'});
+                    request.headers.push_back(
+                        {nebis::detail::default_key_header, '"' + percent_encoded(value, plain) + '"'});
                 else
                     request.headers.push_back(
                         {"Option-" + std::to_string(iterator.number), percent_encoded(value, plain)});

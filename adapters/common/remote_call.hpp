@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "base/input/utf8.hpp"
 #include "base/rules/route_rules.hpp"
-#include "base/utf8.hpp"
 #include "nebis/engine.hpp"
 #include "problem_choice.hpp"
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/ascii.hpp"
+#include "base/input/url_text.hpp"
 #include "base/json_writer.hpp"
 #include "dtm_words.hpp"
 #include "headers.hpp"
@@ -21,7 +22,7 @@ std::string query_value(std::string_view query, std::string_view name) {
         if (base::next_piece(value, '=') != name) continue;
         std::string text(value);
         std::replace(text.begin(), text.end(), '+', ' ');
-        return unescaped(text);
+        return base::percent_decoded(text);
     }
     return {};
 }

@@ -2,6 +2,7 @@
 #include "path.hpp"
 
 #include "base/ascii.hpp"
+#include "base/input/url_text.hpp"
 
 #include <algorithm>
 
@@ -18,12 +19,6 @@ bool query_character(char c) noexcept { return path_character(c) || in(";/?%[]|{
 
 Error refused(std::string why) { return Error(ErrorKind::rejected_input, std::move(why)).with_code("bad-request"); }
 
-/// Decodes the "%XX" at the start of `text`. Returns -1 if it is malformed.
-int escaped_byte(std::string_view text) noexcept {
-    if (text.size() < 3 || base::hex_value(text[1]) < 0 || base::hex_value(text[2]) < 0) return -1;
-    return base::hex_value(text[1]) * 16 + base::hex_value(text[2]);
-}
-
 Result<std::string> normalised_segment(std::string_view segment) {
     constexpr char digits[] = "0123456789ABCDEF";
     std::string out;
@@ -36,7 +31,7 @@ Result<std::string> normalised_segment(std::string_view segment) {
         }
         if (c == ';') return refused("the path has parameters after ';', which are not supported");
         if (c != '%') return refused("the path has a character that must be escaped");
-        const int byte = escaped_byte(segment.substr(i));
+        const int byte = base::escaped_byte(segment.substr(i));
         if (byte < 0) return refused("the path has a '%' without two hexadecimal digits");
         if (byte < 0x20 || byte == 0x7F) return refused("the path has an escaped control character");
         if (byte == '/' || byte == '\\') return refused("the path has an escaped slash or backslash");
@@ -132,17 +127,6 @@ bool valid_authority(std::string_view text) noexcept {
     const auto port = text.substr(end + 1);
     return text[end] == ':' && port.size() <= 5 &&
            std::all_of(port.begin(), port.end(), [](char c) { return c >= '0' && c <= '9'; });
-}
-
-std::string unescaped(std::string_view segment) {
-    std::string out;
-    out.reserve(segment.size());
-    for (std::size_t i = 0; i < segment.size(); ++i) {
-        const int byte = segment[i] == '%' ? escaped_byte(segment.substr(i)) : -1;
-        out.push_back(byte < 0 ? segment[i] : static_cast<char>(byte));
-        if (byte >= 0) i += 2;
-    }
-    return out;
 }
 
 }  // namespace nebis::http

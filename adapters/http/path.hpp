@@ -25,7 +25,4 @@ Result<Target> parse_target(std::string_view target);
 /// True if `text` is exactly `host[:port]`.
 bool valid_authority(std::string_view text) noexcept;
 
-/// Decodes the `%XX` escapes of one segment.
-std::string unescaped(std::string_view segment);
-
 }  // namespace nebis::http

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "problems.hpp"
 
-#include "base/utf8.hpp"
+#include "base/input/utf8.hpp"
 #include "headers.hpp"
 
 #include <boost/json/object.hpp>

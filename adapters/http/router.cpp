@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "router.hpp"
 
+#include "base/input/url_text.hpp"
 #include "path.hpp"
 
 #include <algorithm>
@@ -108,7 +109,8 @@ Router::Found Router::find(std::string_view method, std::string_view path) const
     std::string_view rest = path;
     for (const auto& segment : found.route->segments) {
         const auto given = next(rest);
-        if (parameter(segment)) found.parameters.push_back({segment.substr(1, segment.size() - 2), unescaped(given)});
+        if (parameter(segment))
+            found.parameters.push_back({segment.substr(1, segment.size() - 2), base::percent_decoded(given)});
     }
     return found;
 }

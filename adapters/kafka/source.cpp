@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/ascii.hpp"
 #include "dead_letters.hpp"
+#include "nebis/detail/defaults.hpp"
 #include "nebis/messaging_source.hpp"
 
 #include <algorithm>
@@ -251,7 +252,7 @@ Result<messaging::Consumer> consumer(const Engine& engine, Subscription subscrip
     const auto settings = messaging::settings_of(engine, subscription.broker);
     if (!settings) return settings.error();
     if (std::string& name = subscription.dead_letter; name.empty()) {
-        name = subscription.topic + "." + subscription.group + ".dead-letter";
+        name = subscription.topic + "." + subscription.group + nebis::detail::default_dead_letter_suffix;
         std::replace_if(name.begin(), name.end(), std::not_fn(fits_topic_name), '_');
     }
     if (auto valid = check_settings(*settings, subscription); !valid) return std::move(valid).error();

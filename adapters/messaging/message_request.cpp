@@ -7,6 +7,7 @@
 #include "identify/body/canonical.hpp"
 #include "identify/message_ids.hpp"
 #include "identify/request_forms.hpp"
+#include "nebis/detail/defaults.hpp"
 
 #include <algorithm>
 #include <array>
@@ -45,7 +46,7 @@ std::shared_ptr<identify::RequestForms> forms_of(const Message& message, std::st
     base::append_framed(framed, message.parameter("type"));
     for (const std::string_view name : type_headers) base::append_framed(framed, message.header(name));
     // One request may cause several events, and pass its key on to all of them.
-    const bool inherited_key = !message.header("Idempotency-Key").empty();
+    const bool inherited_key = !message.header(nebis::detail::default_key_header).empty();
     for (const std::string_view name : event_id_headers)
         base::append_framed(framed, inherited_key ? message.header(name) : std::string_view());
     // A Celery retry has the first message's headers and body, but is no copy of it.

@@ -3,6 +3,7 @@
 #include "attempt_limits.hpp"
 #include "base/ascii.hpp"
 #include "base/host_port.hpp"
+#include "base/input/url_text.hpp"
 #include "base/number.hpp"
 #include "base/platform/files.hpp"
 #include "nebis/adapter_setting.hpp"
@@ -113,12 +114,9 @@ private:
     Result<void> server(std::string_view address) {
         if (address.find('@') != std::string_view::npos)
             return settings_.error_at("servers", "an address contains credentials", "move them to user and password");
-        if (const auto end = address.find("://"); end != std::string_view::npos) {
-            const std::string scheme = lower_case(address.substr(0, end));
-            if (scheme.ends_with("ssl") || scheme == "amqps" || scheme == "https" || scheme == "tls")
-                settings_.tls.enabled = true;
-            address.remove_prefix(end + 3);
-        }
+        const std::string scheme = base::take_scheme(address).value_or("");
+        if (scheme.ends_with("ssl") || scheme == "amqps" || scheme == "https" || scheme == "tls")
+            settings_.tls.enabled = true;
         if (address.ends_with('/')) address.remove_suffix(1);
         if (address.find('/') != std::string_view::npos)
             return settings_.error_at("servers", "'" + std::string(address) + "' has a path",

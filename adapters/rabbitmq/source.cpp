@@ -2,6 +2,7 @@
 #include "base/number.hpp"
 #include "connection.hpp"
 #include "messages.hpp"
+#include "nebis/detail/defaults.hpp"
 #include "nebis/messaging_source.hpp"
 #include "nebis/rabbitmq.hpp"
 #include "prefetch_window.hpp"
@@ -254,7 +255,8 @@ Result<messaging::Consumer> consumer(const Engine& engine, Subscription subscrip
                                      messaging::MessageHandler handler) {
     const auto settings = messaging::settings_of(engine, subscription.broker);
     if (!settings) return settings.error();
-    if (subscription.dead_letter.empty()) subscription.dead_letter = subscription.queue + ".dead-letter";
+    if (subscription.dead_letter.empty())
+        subscription.dead_letter = subscription.queue + nebis::detail::default_dead_letter_suffix;
     if (auto valid = check_settings(*settings, subscription); !valid) return std::move(valid).error();
     auto processor =
         messaging::Processor::make(engine, subscription.queue, std::move(policy), std::move(handler), settings->retry,

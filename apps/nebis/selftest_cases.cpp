@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "selftest_cases.hpp"
 
+#include "nebis/detail/defaults.hpp"
+
 #include <atomic>
 #include <memory>
 #include <optional>
@@ -22,14 +24,14 @@ struct Typical {
 };
 
 std::vector<Typical> typical(bool with_atomic) {
-    std::vector<Typical> all{{"createOrder", header("Idempotency-Key"), "cart"},
+    std::vector<Typical> all{{"createOrder", header(nebis::detail::default_key_header), "cart"},
                              {"paymentCallback", KeyRule("#request.paymentNo"), "paymentNo"},
                              {"refund", fields({"/refundNo"}), "refundNo"},
                              {"deductStock", KeyRule("#request.orderId + ':' + #request.sku"), "orderId"},
                              {"grantPoints", all_parameters(), "event"}};
     if (with_atomic) {
-        all.push_back({"atomicBefore", header("Idempotency-Key"), "transfer", Claim::before});
-        all.push_back({"atomicInside", header("Idempotency-Key"), "transfer", Claim::inside});
+        all.push_back({"atomicBefore", header(nebis::detail::default_key_header), "transfer", Claim::before});
+        all.push_back({"atomicInside", header(nebis::detail::default_key_header), "transfer", Claim::inside});
     }
     return all;
 }
@@ -273,7 +275,7 @@ Request request_of(const Typical& what, const std::string& number) {
     request.path = std::string("/selftest/") + what.name;
     request.content_type = "application/json";
     request.principal = "nebis-selftest";
-    request.headers = {{"Idempotency-Key", "\"" + number + "\""}};
+    request.headers = {{nebis::detail::default_key_header, "\"" + number + "\""}};
     request.body = std::string("{\"") + what.number + "\":\"" + number + R"(","sku":"A-1","amount":"9.90"})";
     return request;
 }

@@ -4,6 +4,7 @@
 #include "base/ascii.hpp"
 #include "base/digest.hpp"
 #include "base/input/header_text.hpp"
+#include "base/input/url_text.hpp"
 #include "dashboard/site/problem.hpp"
 #include "headers.hpp"
 
@@ -49,13 +50,10 @@ bool is_cross_origin(const Settings& settings, const Request& request) {
         const bool follows_link = request.method != "POST" && only_header(request, "Sec-Fetch-Mode") == "navigate";
         return site != "same-origin" && site != "none" && !follows_link;
     }
-    const auto origin = only_header(request, "Origin");
+    std::string_view origin = only_header(request, "Origin");
     if (origin.empty()) return false;
-    const auto scheme_end = origin.find("://");
-    if (scheme_end == std::string_view::npos) return true;  // "null"
-    const auto is_origin = [&](std::string_view host) {
-        return base::equal_ignoring_case(origin.substr(scheme_end + 3), host);
-    };
+    if (!base::take_scheme(origin)) return true;  // "null"
+    const auto is_origin = [&](std::string_view host) { return base::equal_ignoring_case(origin, host); };
     return !is_origin(only_header(request, "Host")) && std::ranges::none_of(settings.hosts, is_origin);
 }
 
@@ -68,11 +66,9 @@ std::string user_by_password(const Settings& settings, PasswordLogin& passwords,
     std::string_view header = only_header(request, "Authorization");
     if (!base::equal_ignoring_case(base::next_piece(header, ' '), "Basic"))
         ask_for_password("unauthenticated", "a login is needed");
-    std::string encoded(base::trim(header.substr(0, header.find('='))));
-    std::ranges::replace(encoded, '+', '-');
-    std::ranges::replace(encoded, '/', '_');
     std::string decoded;
-    if (!base::from_base64url(encoded, decoded)) ask_for_password("unauthenticated", "Authorization is not base64");
+    if (!base::from_base64(base::trim(header), decoded))
+        ask_for_password("unauthenticated", "Authorization is not base64");
     std::string_view password = decoded;
     std::string user(base::next_piece(password, ':'));
     const auto verdict = passwords.check(read_password_file(settings.password_file).value(),

@@ -5,8 +5,9 @@
 #include "base/digest.hpp"
 #include "base/input/header_text.hpp"
 #include "base/input/json_members.hpp"
+#include "base/input/url_text.hpp"
+#include "base/input/utf8.hpp"
 #include "base/number.hpp"
-#include "base/utf8.hpp"
 #include "dashboard/site/problem.hpp"
 #include "path.hpp"
 
@@ -30,16 +31,12 @@ void check_parameter_name(std::string_view name, std::span<const std::string_vie
 std::string form_decoded(std::string_view text) {
     std::string spaced(text);
     std::ranges::replace(spaced, '+', ' ');
-    return http::unescaped(spaced);
+    return base::percent_decoded(spaced);
 }
 
 std::string checked_text(std::string_view name, std::string_view text, std::size_t max_bytes) {
     if (text.size() > max_bytes) refuse_parameter(name, "has more than " + std::to_string(max_bytes) + " bytes");
-    for (std::string_view rest = text; !rest.empty();) {
-        const std::size_t size = base::utf8_sequence(rest);
-        if (size == 0 || rest.front() == '\0') refuse_parameter(name, "must be UTF-8 without NUL");
-        rest.remove_prefix(size);
-    }
+    if (!base::is_utf8(text) || text.contains('\0')) refuse_parameter(name, "must be UTF-8 without NUL");
     return std::string(text);
 }
 
@@ -157,10 +154,7 @@ bool Input::flag(std::string_view name) const {
 std::string Input::bytes(std::string_view name) const {
     std::string encoded = text(name, std::string::npos), decoded;
     std::erase_if(encoded, [](char c) { return c == '\r' || c == '\n'; });
-    encoded.erase(encoded.find_last_not_of('=') + 1);
-    std::ranges::replace(encoded, '+', '-');
-    std::ranges::replace(encoded, '/', '_');
-    if (!base::from_base64url(encoded, decoded)) refuse_parameter(name, "must be base64");
+    if (!base::from_base64(encoded, decoded)) refuse_parameter(name, "must be base64");
     return decoded;
 }
 

@@ -2,6 +2,7 @@
 #include "callers/dpop.hpp"
 
 #include "base/digest.hpp"
+#include "base/input/url_text.hpp"
 #include "callers/fields.hpp"
 #include "callers/json_members.hpp"
 #include "callers/jwt_token.hpp"
@@ -27,13 +28,12 @@ std::string canonical_jwk(const boost::json::object& jwk) {
 }
 
 bool url_has_path(std::string_view url, std::string_view path) {
-    const auto scheme_end = url.find("://");
-    if (scheme_end == std::string_view::npos) return false;
     url = url.substr(0, url.find_first_of("?#"));
-    url.remove_prefix(std::min(url.find('/', scheme_end + 3), url.size()));
+    if (!base::take_scheme(url)) return false;
+    url.remove_prefix(std::min(url.find('/'), url.size()));
     if (url.ends_with('/')) url.remove_suffix(1);
     if (path.ends_with('/')) path.remove_suffix(1);
-    return percent_decoded(url) == percent_decoded(path);
+    return base::percent_decoded(url) == base::percent_decoded(path);
 }
 
 }  // namespace

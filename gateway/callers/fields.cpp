@@ -34,10 +34,8 @@ std::vector<std::string_view> cookie_values(std::span<const Header> headers, std
 }
 
 std::string base64_decoded(std::string_view text) {
-    std::string url_form, bytes;
-    for (const char c : text)
-        if (c != '=') url_form += c == '+' ? '-' : c == '/' ? '_' : c;
-    return base::from_base64url(url_form, bytes) ? bytes : std::string();
+    std::string bytes;
+    return base::from_base64(text, bytes) ? bytes : std::string();
 }
 
 std::string escaped_field_value(std::string_view value) {
@@ -50,17 +48,6 @@ std::string escaped_field_value(std::string_view value) {
             escaped += {'%', "0123456789ABCDEF"[c >> 4], "0123456789ABCDEF"[c & 15]};
     }
     return escaped;
-}
-
-std::string percent_decoded(std::string_view text) {
-    std::string out;
-    while (!text.empty()) {
-        const bool escape =
-            text.size() > 2 && text[0] == '%' && base::hex_value(text[1]) >= 0 && base::hex_value(text[2]) >= 0;
-        out += escape ? static_cast<char>(base::hex_value(text[1]) * 16 + base::hex_value(text[2])) : text[0];
-        text.remove_prefix(escape ? 3 : 1);
-    }
-    return out;
 }
 
 }  // namespace nebis::gateway::callers

@@ -32,7 +32,4 @@ std::string base64_decoded(std::string_view text);
 /// Percent-encodes a value that is not printable.
 std::string escaped_field_value(std::string_view value);
 
-/// Decodes `%XX`, and leaves an invalid escape as it is.
-std::string percent_decoded(std::string_view text);
-
 }  // namespace nebis::gateway::callers

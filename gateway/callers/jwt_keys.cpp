@@ -160,10 +160,9 @@ Result<std::vector<JwsKey>> read_pem(std::string_view text) {
 /// Anyone could sign with a public key that was mistaken for a secret.
 bool looks_like_public_key(std::string_view content) {
     if (content.starts_with("ssh-") || content.starts_with("ecdsa-sha2-") || key_from_der(content)) return true;
-    std::string text, der;
-    for (const char c : content)
-        if (!base::is_blank(c) && c != '=') text += c == '+' ? '-' : c == '/' ? '_' : c;
-    return base::from_base64url(text, der) && key_from_der(der);
+    std::string text(content), der;
+    std::erase_if(text, [](char c) { return base::is_blank(c) || c == '='; });
+    return base::from_base64(text, der) && key_from_der(der);
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/ascii.hpp"
+#include "base/input/url_text.hpp"
 #include "callers/fields.hpp"
 #include "callers/json_members.hpp"
 #include "callers/webhook.hpp"
@@ -135,8 +136,8 @@ Result<SignedDelivery> read_alipay(const Request& request, const WebhookSettings
     std::map<std::string, std::string> fields;
     for (std::string_view rest = form; !rest.empty();) {
         auto pair = base::next_piece(rest, '&');
-        std::string name = percent_decoded(base::next_piece(pair, '='));
-        if (!fields.emplace(std::move(name), percent_decoded(pair)).second)
+        std::string name = base::percent_decoded(base::next_piece(pair, '='));
+        if (!fields.emplace(std::move(name), base::percent_decoded(pair)).second)
             return unauthenticated("the notice repeats a field");
     }
     const auto sign = fields.extract("sign");

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "nebis/answer.hpp"
+#include "nebis/detail/defaults.hpp"
 #include "nebis/request.hpp"
 
 #include <chrono>
@@ -15,7 +16,7 @@ namespace nebis::gateway::conformance {
 struct Target {
     std::string url;
     std::string ca_file = {};
-    std::string key_header = "Idempotency-Key";
+    std::string key_header = nebis::detail::default_key_header;
     std::vector<Header> headers = {};
     std::string body = {};
     std::optional<std::string> other_body = {};    ///< valid too, but different

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "demo/shop.hpp"
 
+#include "base/input/utf8.hpp"
 #include "base/number.hpp"
 
 #include <boost/json.hpp>
@@ -70,16 +71,9 @@ std::string shop_field(const Request& request, std::string_view pointer, std::st
     return fallback;
 }
 
-/// Boost.JSON writes any bytes but reads only UTF-8.
-bool shop_is_utf8(const std::string& text) {
-    boost::system::error_code error;
-    boost::json::parse(boost::json::serialize(boost::json::string(text)), error);
-    return !error;
-}
-
 http::Reply place_shop_order(ShopOrders& orders, const Request& request) {
     const std::string item = shop_field(request, "/item", "tea");
-    if (item.empty() || item.size() > shop_max_item_bytes || !shop_is_utf8(item))
+    if (item.empty() || item.size() > shop_max_item_bytes || !base::is_utf8(item))
         return shop_json(400,
                          {{"error", "item must be 1 to " + std::to_string(shop_max_item_bytes) + " bytes of UTF-8"}});
     const int quantity = base::parse_number<int>(shop_field(request, "/quantity", "1")).value_or(0);

@@ -5,6 +5,7 @@
 #include "callers/fields.hpp"
 #include "capacity/body_budget.hpp"
 #include "headers.hpp"
+#include "nebis/detail/defaults.hpp"
 #include "outcomes/replay.hpp"
 #include "proxy/deliveries.hpp"
 #include "proxy/dtm.hpp"
@@ -135,8 +136,8 @@ void EngineCall::prepare_relay(const Execution& execution) {
     headers.reserve(192);
     const bool enforced = execution.fencing_token() != 0 || (!route_.observes && !execution.key().empty());
     if (enforced) append_accept_encoding(headers, route_, client_.request);
-    const Field* const key_field =
-        route_.key_header.empty() ? client_.request.find("Idempotency-Key") : route_.key_field(client_.request);
+    const Field* const key_field = route_.key_header.empty() ? client_.request.find(nebis::detail::default_key_header)
+                                                             : route_.key_field(client_.request);
     const std::string_view as_sent = key_field ? key_field->value : std::string_view();
     // A key from a header keeps its quotes. Observe mode may have found no key.
     const bool from_header = !route_.key_header.empty() || execution.key().empty();

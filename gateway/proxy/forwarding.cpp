@@ -4,6 +4,7 @@
 #include "base/ascii.hpp"
 #include "base/number.hpp"
 #include "headers.hpp"
+#include "nebis/detail/defaults.hpp"
 
 #include <algorithm>
 
@@ -23,8 +24,8 @@ bool is_replaced_when_protected(const Client& client, std::string_view name) noe
 
 /// Go's HTTP client resends requests with these headers, which is why `headers.key` can be renamed.
 bool is_renamed_key(const Client& client, std::string_view name) noexcept {
-    return (is_spelling_of(name, "Idempotency-Key") || is_spelling_of(name, "X-Idempotency-Key")) &&
-           !is_spelling_of(client.setup->key_header, "Idempotency-Key");
+    return (is_spelling_of(name, nebis::detail::default_key_header) || is_spelling_of(name, "X-Idempotency-Key")) &&
+           !is_spelling_of(client.setup->key_header, nebis::detail::default_key_header);
 }
 
 void append_target(std::string& out, const Head& request, const Endpoint& endpoint, std::string_view receipt_path) {

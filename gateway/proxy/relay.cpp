@@ -2,6 +2,7 @@
 #include "proxy/relay.hpp"
 
 #include "base/ascii.hpp"
+#include "nebis/detail/defaults.hpp"
 #include "proxy/forwarding.hpp"
 
 #include <algorithm>
@@ -142,8 +143,8 @@ void Relay::start_request() {
 bool Relay::may_resend() const noexcept {
     const Head& request = client_.request;
     return !resent_ && (request.method == "GET" || request.method == "HEAD") && request.framing == Framing::none &&
-           !(client_.route && client_.route->protects) && !request.find("Idempotency-Key") && interim_responses_ == 0 &&
-           link_.socket->input().empty();
+           !(client_.route && client_.route->protects) && !request.find(nebis::detail::default_key_header) &&
+           interim_responses_ == 0 && link_.socket->input().empty();
 }
 
 /// In pieces, so that the socket never holds a second copy of a large body.

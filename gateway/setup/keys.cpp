@@ -2,6 +2,7 @@
 // The keys under `gateway` in the configuration.
 #include "callers/webhook.hpp"
 #include "dashboard/site/settings.hpp"
+#include "nebis/detail/defaults.hpp"
 #include "nebis/gateway.hpp"
 
 #include <utility>
@@ -58,7 +59,7 @@ std::vector<DriverKey> listener_keys() {
             "can. It must be the same on all instances.",
             16, 4096),
         list_key("unbound-names", "", "More names for `http.unbound-names`. A reload applies them."),
-        text_key("headers.key", "Idempotency-Key",
+        text_key("headers.key", nebis::detail::default_key_header,
                  "The header that carries the key to the service. Rename it if a Go proxy such as Caddy or Traefik "
                  "stands behind the gateway, because those resend requests with `Idempotency-Key`."),
         text_key("headers.fencing-token", "Idempotency-Fencing-Token",

@@ -3,6 +3,7 @@
 
 #include "base/ascii.hpp"
 #include "base/digest.hpp"
+#include "base/input/url_text.hpp"
 #include "path.hpp"
 
 #include <algorithm>
@@ -17,14 +18,14 @@ std::string_view next_segment(std::string_view& rest) noexcept {
 
 std::string reading_of(std::string path, bool splits_escapes, bool strips_parameters, bool resolves_dots) {
     if (splits_escapes) {
-        path = http::unescaped(path);
+        path = base::percent_decoded(path);
         std::ranges::replace(path, '\\', '/');
     }
     std::string reading;
     for (std::string_view rest = path; !rest.empty();) {
         std::string_view raw = next_segment(rest);
         if (strips_parameters) raw = raw.substr(0, raw.find(';'));
-        const std::string segment = splits_escapes ? std::string(raw) : http::unescaped(raw);
+        const std::string segment = splits_escapes ? std::string(raw) : base::percent_decoded(raw);
         if (resolves_dots && segment == "..") reading.resize(std::min(reading.rfind('/'), reading.size()));
         if (segment.empty() || (resolves_dots && (segment == "." || segment == ".."))) continue;
         reading += '/';

@@ -6,6 +6,7 @@
 #include "callers/resolver.hpp"
 #include "headers.hpp"
 #include "identify/request_forms.hpp"
+#include "nebis/detail/defaults.hpp"
 #include "net/head.hpp"
 #include "outcomes/receipts.hpp"
 #include "setup/route_callers.hpp"
@@ -157,7 +158,7 @@ void choose_key(const Section& section, const OperationKeys& keys, Route& route,
         if (knows_id)
             route.policy.key = std::string(route.webhook->event_id);
         else if (!chosen && route.webhook->name == "token")
-            route.policy.key = header("Idempotency-Key");
+            route.policy.key = header(nebis::detail::default_key_header);
         else if (!chosen)
             section.refuse("webhook.provider", "hmac does not know where the event id is",
                            "set key-from-header or key-expression on the route");
@@ -168,7 +169,7 @@ void choose_key(const Section& section, const OperationKeys& keys, Route& route,
             section.refuse("token-path", "the route's key is not a token", "remove the other key source");
     } else if (!chosen || (kind == RouteKind::fallback && !keys.written("key-from-header"))) {
         route.policy.key = route.dtm ? KeyRule("#query['gid'] + '/' + #query['branch_id'] + '/' + #query['op']")
-                                     : header("Idempotency-Key");
+                                     : header(nebis::detail::default_key_header);
     }
     if ((kind != RouteKind::configured || route.stripe) && !keys.written("key-required"))
         route.policy.key_required = false;
@@ -233,7 +234,7 @@ void read_protection(const Section& gateway, const Section& section, Route& rout
     if (route.dtm && route.methods.empty()) route.methods = {"GET", "POST"};  // GET for an empty payload
     if (route.methods.empty())
         route.methods = route.stripe ? std::vector<std::string>{"POST"} : std::vector<std::string>{"POST", "PATCH"};
-    if (!keys.written("max-request-bytes")) policy.max_request_bytes = 16 << 20;
+    if (!keys.written("max-request-bytes")) policy.max_request_bytes = nebis::detail::default_gateway_request_bytes;
     read_webhook(section, route);
     if (!route.webhook) choose_callers(gateway, section, route, parts, kind != RouteKind::configured);
     const bool bound = route.has_caller("credential-bound");
@@ -293,7 +294,7 @@ bool Route::needs_key_for(std::string_view method) const noexcept {
 }
 
 bool Route::is_other_key_header(std::string_view header) const noexcept {
-    constexpr std::string_view usual = "Idempotency-Key";
+    constexpr std::string_view usual = nebis::detail::default_key_header;
     return header.size() > usual.size() && http::same_name(header.substr(header.size() - usual.size()), usual) &&
            http::same_name(key_header, usual);
 }

@@ -2,6 +2,7 @@
 #include "setup/route_warnings.hpp"
 
 #include "base/ascii.hpp"
+#include "nebis/detail/defaults.hpp"
 #include "setup/section.hpp"
 
 #include <algorithm>
@@ -90,7 +91,7 @@ private:
     }
 
     bool looks_like_webhook(const Route& route) const {
-        if (base::equal_ignoring_case(route.key_header, "Idempotency-Key")) return false;
+        if (base::equal_ignoring_case(route.key_header, nebis::detail::default_key_header)) return false;
         std::string text = route.name + " " + route.key_header + " " + setting(route, "key-expression");
         for (const PathPattern& path : route.paths) text += path.text();
         std::ranges::transform(text, text.begin(), base::lower);

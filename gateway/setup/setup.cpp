@@ -2,6 +2,7 @@
 #include "setup/setup.hpp"
 
 #include "base/ascii.hpp"
+#include "nebis/detail/defaults.hpp"
 #include "nebis/gateway.hpp"
 #include "outcomes/receipts.hpp"
 #include "setup/default_route.hpp"
@@ -74,7 +75,8 @@ void read_forwarding(const Section& gateway, Setup& setup) {
     setup.tenant_header = header_name("headers.tenant");
     setup.reserved_headers = {setup.fencing_header, setup.caller_header, setup.tenant_header, "Idempotency-Replayed",
                               "Idempotency-Status"};
-    if (!is_spelling_of(setup.key_header, "Idempotency-Key")) setup.reserved_headers.push_back(setup.key_header);
+    if (!is_spelling_of(setup.key_header, nebis::detail::default_key_header))
+        setup.reserved_headers.push_back(setup.key_header);
     setup.trusted_headers = {"X-Forwarded-For",  "X-Forwarded-Proto", "X-Forwarded-Host",
                              "X-Forwarded-Port", "X-Real-IP",         "Forwarded"};
 }

@@ -2,6 +2,7 @@
 #include "setup/upstream.hpp"
 
 #include "base/ascii.hpp"
+#include "base/input/url_text.hpp"
 #include "path.hpp"
 #include "setup/section.hpp"
 
@@ -25,11 +26,9 @@ void read_endpoint(std::string_view url, Endpoint& endpoint, const Section& sect
         if (!endpoint.address) section.refuse(key, "a socket's path must be absolute and at most 107 bytes long", hint);
         return;
     }
-    if (const auto end = url.find("://"); end != std::string_view::npos) {
-        endpoint.tls = base::equal_ignoring_case(url.substr(0, end), "https");
-        if (!endpoint.tls && !base::equal_ignoring_case(url.substr(0, end), "http"))
-            section.refuse(key, "the scheme must be http or https", hint);
-        url.remove_prefix(end + 3);
+    if (const auto scheme = base::take_scheme(url)) {
+        endpoint.tls = scheme == "https";
+        if (!endpoint.tls && scheme != "http") section.refuse(key, "the scheme must be http or https", hint);
     }
     if (url.ends_with('/')) url.remove_suffix(1);
     if (url.find('@') != std::string_view::npos)

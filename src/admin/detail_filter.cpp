@@ -3,6 +3,7 @@
 
 #include "admin/admin_state.hpp"
 #include "base/ascii.hpp"
+#include "base/input/url_text.hpp"
 #include "base/number.hpp"
 #include "payload/record_details.hpp"
 #include "runtime/reporting/record_notes.hpp"
@@ -24,17 +25,6 @@ bool has_part(std::string_view text, std::string_view part, TextMatch how) {
     return false;
 }
 
-std::string decoded_path(std::string_view path) {
-    std::string decoded;
-    while (!path.empty()) {
-        const bool escape =
-            path.size() > 2 && path[0] == '%' && base::hex_value(path[1]) >= 0 && base::hex_value(path[2]) >= 0;
-        decoded += escape ? static_cast<char>(base::hex_value(path[1]) * 16 + base::hex_value(path[2])) : path[0];
-        path.remove_prefix(escape ? 3 : 1);
-    }
-    return decoded;
-}
-
 }  // namespace
 
 bool has_caller(const RecordView& view, std::string_view caller) {
@@ -43,7 +33,7 @@ bool has_caller(const RecordView& view, std::string_view caller) {
 
 bool mentions(const RecordView& view, std::string_view text, TextMatch how) {
     return has_part(view.key, text, how) || has_part(view.path, text, how) ||
-           (view.path.find('%') != std::string::npos && has_part(decoded_path(view.path), text, how)) ||
+           (view.path.find('%') != std::string::npos && has_part(base::percent_decoded(view.path), text, how)) ||
            std::ranges::any_of(view.fields, [&](const Header& field) { return has_part(field.value, text, how); });
 }
 

@@ -2,8 +2,8 @@
 // The JSON of the admin API and of `-o json`.
 #include "base/ascii.hpp"
 #include "base/digest.hpp"
+#include "base/input/utf8.hpp"
 #include "base/json_writer.hpp"
-#include "base/utf8.hpp"
 #include "identify/forwarded.hpp"
 #include "nebis/admin.hpp"
 

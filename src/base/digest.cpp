@@ -19,14 +19,10 @@ namespace {
 
 static_assert(sizeof(SHA256_CTX) == 112 && alignof(SHA256_CTX) <= 8);
 
-constexpr std::string_view alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
-
-constexpr std::array<signed char, 256> reverse_alphabet() {
-    std::array<signed char, 256> table{};
-    for (auto& value : table) value = -1;
-    for (std::size_t i = 0; i < alphabet.size(); ++i)
-        table[static_cast<unsigned char>(alphabet[i])] = static_cast<signed char>(i);
-    return table;
+std::string in_url_alphabet(std::string text) {
+    text.erase(text.find_last_not_of('=') + 1);
+    for (char& c : text) c = c == '+' ? '-' : c == '/' ? '_' : c;
+    return text;
 }
 
 }  // namespace
@@ -108,37 +104,30 @@ std::string to_hex(std::span<const unsigned char> bytes) {
     return text;
 }
 
-std::string to_base64url(std::string_view bytes) {
-    std::string text;
-    text.reserve((bytes.size() * 4 + 2) / 3);
-    std::uint32_t bits = 0;
-    int held = 0;
-    for (const char c : bytes) {
-        bits = (bits << 8) | static_cast<unsigned char>(c);
-        for (held += 8; held >= 6; held -= 6) text.push_back(alphabet[(bits >> (held - 6)) & 63]);
-    }
-    if (held > 0) text.push_back(alphabet[(bits << (6 - held)) & 63]);
+std::string to_base64(std::string_view bytes) {
+    std::string text((bytes.size() + 2) / 3 * 4, '\0');
+    EVP_EncodeBlock(reinterpret_cast<unsigned char*>(text.data()), reinterpret_cast<const unsigned char*>(bytes.data()),
+                    static_cast<int>(bytes.size()));
     return text;
 }
 
+std::string to_base64url(std::string_view bytes) { return in_url_alphabet(to_base64(bytes)); }
+
 bool from_base64url(std::string_view text, std::string& out) {
-    static constexpr auto values = reverse_alphabet();
-    out.clear();
-    out.reserve(text.size() * 3 / 4);
-    std::uint32_t bits = 0;
-    int held = 0;
-    for (const char c : text) {
-        const signed char value = values[static_cast<unsigned char>(c)];
-        if (value < 0) return false;
-        bits = (bits << 6) | static_cast<std::uint32_t>(value);
-        held += 6;
-        if (held >= 8) {
-            held -= 8;
-            out.push_back(static_cast<char>(bits >> held));
-        }
-    }
-    // A single trailing character holds no whole byte. Unused bits must be zero, so that each value has one encoding.
-    return held < 6 && (bits & ((1u << held) - 1)) == 0;
+    std::string groups(text);
+    for (char& c : groups) c = c == '-' ? '+' : c == '_' ? '/' : c;
+    groups.resize((text.size() + 3) / 4 * 4, 'A');
+    out.assign(groups.size() / 4 * 3, '\0');
+    const int size =
+        EVP_DecodeBlock(reinterpret_cast<unsigned char*>(out.data()),
+                        reinterpret_cast<const unsigned char*>(groups.data()), static_cast<int>(groups.size()));
+    out.resize(text.size() * 3 / 4);
+    // OpenSSL ignores blanks, padding and unused bits, which would give a token several spellings.
+    return size >= 0 && to_base64url(out) == text;
+}
+
+bool from_base64(std::string_view text, std::string& out) {
+    return from_base64url(in_url_alphabet(std::string(text)), out);
 }
 
 void append_framed(std::string& out, std::string_view bytes) {

@@ -37,9 +37,12 @@ bool constant_time_equal(std::string_view a, std::string_view b) noexcept;
 bool fill_random(std::span<unsigned char> out) noexcept;
 
 std::string to_hex(std::span<const unsigned char> bytes);
+std::string to_base64(std::string_view bytes);     ///< RFC 4648 §4 with padding
 std::string to_base64url(std::string_view bytes);  ///< RFC 4648 §5 without padding
-/// Returns false for an invalid character, an impossible length or non-zero unused bits.
+/// Accepts only what `to_base64url` writes, so each value has one spelling.
 bool from_base64url(std::string_view text, std::string& out);
+/// Accepts both alphabets, with or without padding.
+bool from_base64(std::string_view text, std::string& out);
 
 inline std::string_view as_text(std::span<const unsigned char> bytes) noexcept {
     return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};

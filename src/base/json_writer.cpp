@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/json_writer.hpp"
 
-#include "base/utf8.hpp"
+#include "base/input/utf8.hpp"
 
 #include <array>
 #include <charconv>
@@ -10,13 +10,6 @@ namespace nebis::base {
 namespace {
 
 constexpr std::string_view replacement_character = "\xef\xbf\xbd";
-
-char32_t code_point(std::string_view sequence) {
-    const auto first = static_cast<unsigned char>(sequence[0]);
-    char32_t code = sequence.size() == 1 ? first : first & (0xffu >> (sequence.size() + 1));
-    for (const char tail : sequence.substr(1)) code = code << 6 | (static_cast<unsigned char>(tail) & 0x3fu);
-    return code;
-}
 
 bool controls_display(char32_t code) {
     return code < 0x20 || (code >= 0x7f && code < 0xa0) || code == 0x61c || code == 0x200e || code == 0x200f ||

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "nebis/detail/defaults.hpp"
+
 #include <algorithm>
 #include <chrono>
 #include <memory>
@@ -9,8 +11,6 @@
 
 namespace nebis::base {
 
-/// The longest time that a request waits for a store that is slow but alive. It is the default of Hikari's pool.
-inline constexpr std::chrono::seconds max_wait_for_slow_store{30};
 /// A wait may continue this long after the server has shown that it is working on a statement.
 inline constexpr std::chrono::milliseconds trust_in_busy_server{1500};
 
@@ -40,7 +40,7 @@ public:
     /// The time at which the server itself should end a statement that has this deadline.
     static Clock::time_point for_server(Clock::time_point deadline) noexcept {
         if (!innermost || innermost->limit() <= deadline) return deadline;
-        return std::max(deadline, std::min(innermost->limit(), Clock::now() + max_wait_for_slow_store));
+        return std::max(deadline, std::min(innermost->limit(), Clock::now() + nebis::detail::max_wait_for_slow_store));
     }
 
     /// A driver calls this for each reply that it gets while it logs in.

@@ -12,6 +12,7 @@
 #include "identify/key_header.hpp"
 #include "identify/trace_id.hpp"
 #include "identify/visitor.hpp"
+#include "nebis/detail/defaults.hpp"
 
 #include <algorithm>
 #include <array>
@@ -22,7 +23,7 @@ namespace {
 
 using Kind = KeyRule::Kind;
 
-constexpr const char* key_header = "Idempotency-Key";
+using nebis::detail::default_key_header;
 constexpr const char* token_header = "X-Idempotent-Token";
 
 Error misconfigured(const IdentifyRules& rules, std::string message, std::string hint = {}) {
@@ -75,7 +76,7 @@ RequestHash with_binding(RequestHash hash, const Request& request) noexcept {
 /// The rule with the default header name filled in.
 KeyRule completed(const KeyRule& rule) {
     if (!rule.text().empty()) return rule;
-    if (rule.kind() == Kind::header) return {Kind::header, key_header};
+    if (rule.kind() == Kind::header) return {Kind::header, default_key_header};
     if (rule.kind() == Kind::token) return {Kind::token, token_header, rule.fields()};
     return rule;
 }
@@ -299,7 +300,7 @@ Result<std::string> Identifier::State::from_generator(const Request& request) co
 
 Result<std::string> Identifier::State::automatic(Identification& work) const {
     work.source_ = Kind::header;
-    auto key = from_header(work.request_, key_header);
+    auto key = from_header(work.request_, default_key_header);
     if (key && key->empty() && rules.tokens) {
         work.source_ = Kind::token;
         key = from_token(work.request_, work.body_, token_header);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/digest.hpp"
-#include "base/utf8.hpp"
+#include "base/input/utf8.hpp"
 #include "telemetry/log.hpp"
 
 #include <boost/json/serialize.hpp>

@@ -32,7 +32,7 @@ target_link_libraries(nebis_test_fake_http PRIVATE nebis_flags)
 # Real etcd servers.
 add_library(nebis_test_etcd STATIC etcd_server.cpp)
 target_include_directories(nebis_test_etcd PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}/.." "${Nebis_SOURCE_DIR}/drivers/locks/etcd"
-                                                  "${Nebis_SOURCE_DIR}/drivers/common")
+                                                  ${NEBIS_PRIVATE_INCLUDES})
 target_link_libraries(nebis_test_etcd PRIVATE nebis_flags PUBLIC nebis_test_servers nebis_test_fake_http nebis_lock_etcd)
 
 # Real ZooKeeper servers, and one that misbehaves. THREADED: with the client's blocking calls.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "etcd_server.hpp"
 
-#include "base64.hpp"
+#include "base/digest.hpp"
 #include "gateway_json.hpp"
 #include "http.hpp"
 
@@ -33,14 +33,14 @@ std::string EtcdServer::token(const std::string& user, const std::string& passwo
 }
 
 void EtcdServer::put(const std::string& key, const std::string& value) const {
-    ask("/v3/kv/put", R"({"key":")" + etcd::to_base64(key) + R"(","value":")" + etcd::to_base64(value) + R"("})");
+    ask("/v3/kv/put", R"({"key":")" + base::to_base64(key) + R"(","value":")" + base::to_base64(value) + R"("})");
 }
 
 std::int64_t EtcdServer::keys(const std::string& begin) const {
     std::string end = begin;
     ++end.back();
-    const auto reply = json::parse(ask("/v3/kv/range", R"({"key":")" + etcd::to_base64(begin) + R"(","range_end":")" +
-                                                           etcd::to_base64(end) + R"(","count_only":true})"));
+    const auto reply = json::parse(ask("/v3/kv/range", R"({"key":")" + base::to_base64(begin) + R"(","range_end":")" +
+                                                           base::to_base64(end) + R"(","count_only":true})"));
     const auto* const count = reply.as_object().if_contains("count");
     return count ? std::stoll(std::string(count->as_string())) : 0;
 }

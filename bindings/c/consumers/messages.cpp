@@ -11,13 +11,14 @@
 #include "identify/request_forms.hpp"
 #include "inputs.hpp"
 #include "message_request.hpp"
+#include "nebis/detail/defaults.hpp"
 #include "runtime/context/operation_state.hpp"
 
 namespace nebis::c {
 namespace {
 
 std::string key_of_message(const nebis_message& from, const messaging::Message& message) {
-    std::string key(message.header("Idempotency-Key"));
+    std::string key(message.header(nebis::detail::default_key_header));
     if (key.empty()) {
         std::string id(view(from.id)), position;
         if (from.broker == NEBIS_KAFKA)
@@ -35,7 +36,7 @@ std::string key_of_message(const nebis_message& from, const messaging::Message& 
 std::string_view untrimmed_key(const messaging::Message& message, const KeyRule& rule) {
     std::string_view key;
     if (rule.kind() == KeyRule::Kind::header) key = message.header(rule.text());
-    if (rule.kind() == KeyRule::Kind::automatic) key = message.header("Idempotency-Key");
+    if (rule.kind() == KeyRule::Kind::automatic) key = message.header(nebis::detail::default_key_header);
     return base::trim(key).size() == key.size() ? std::string_view() : key;
 }
 

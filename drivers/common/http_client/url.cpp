@@ -35,11 +35,4 @@ std::string url_encoded(const std::string& text) {
     return encoded.get();
 }
 
-std::string url_decoded(const std::string& text) {
-    int size = 0;
-    const CurlText decoded(curl_easy_unescape(nullptr, text.c_str(), 0, &size), &curl_free);
-    if (!decoded) throw std::bad_alloc();
-    return {decoded.get(), static_cast<std::size_t>(size)};
-}
-
 }  // namespace nebis::http_client

@@ -18,7 +18,5 @@ std::optional<Url> parse_url(const std::string& text);
 
 /// Encodes the value of a query parameter.
 std::string url_encoded(const std::string& text);
-/// Decodes percent escapes. A `%` that begins none stays.
-std::string url_decoded(const std::string& text);
 
 }  // namespace nebis::http_client

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "nebis/detail/defaults.hpp"
 #include "nebis/store.hpp"
 #include "sql/activity/server_activity.hpp"
 #include "toolkit/user_watch.hpp"
@@ -37,7 +38,7 @@ public:
         std::unique_ptr<Connection> connection;
         {
             const Deadline since = std::chrono::steady_clock::now();
-            const Deadline limit = std::min<Deadline>(deadline, since + base::max_wait_for_slow_store);
+            const Deadline limit = std::min<Deadline>(deadline, since + nebis::detail::max_wait_for_slow_store);
             Deadline until = std::min(deadline, since + wait_);
             std::unique_lock lock(mutex_);
             while (!returned_.wait_until(lock, until, [this] { return lent_ < most_; })) {

@@ -3,6 +3,7 @@
 
 #include "base/fork.hpp"
 #include "base/this_thread.hpp"
+#include "nebis/detail/defaults.hpp"
 
 #include <algorithm>
 #include <atomic>
@@ -185,7 +186,7 @@ struct SessionWatch::State {
         if (logins == Logins::unseen && silent_since.load() == Deadline{}) silent_since = now;
         // When a stall ends, the work that has piled up can keep a server from replying even to a login.
         const auto since = logins == Logins::unseen ? silent_since.load() : stall_seen;
-        if (!since || now - *since >= base::max_wait_for_slow_store) return false;
+        if (!since || now - *since >= nebis::detail::max_wait_for_slow_store) return false;
         const std::lock_guard lock(mutex);
         only_logins_since = only_logins_since.value_or(now);
         return true;
@@ -216,7 +217,7 @@ struct SessionWatch::State {
             const bool has_failed = one->is_lost || (one->use != Use::requests && one->connection->has_reply());
             const bool has_ended = report ? report->shows_end_of(one->sent) : has_failed;
             // The kept connections may be what fills the server, and no other can take their place.
-            const bool must_make_room = is_full && now - one->sent >= base::max_wait_for_slow_store;
+            const bool must_make_room = is_full && now - one->sent >= nebis::detail::max_wait_for_slow_store;
             if (!has_ended && !must_make_room) continue;
             if (has_ended) one->connection->has_ended();
             ended.splice(ended.end(), kept, one);
@@ -256,7 +257,7 @@ struct SessionWatch::State {
             return (first == report->sessions.end() ? *session : *first).cause;
         }
         if (!only_logins_since || now - *only_logins_since < ask_interval ||
-            now - sent >= base::max_wait_for_slow_store)
+            now - sent >= nebis::detail::max_wait_for_slow_store)
             return std::nullopt;
         return base::SlowCause{
             "the server does not say what it is running",

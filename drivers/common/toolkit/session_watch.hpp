@@ -27,8 +27,9 @@ struct BusySession {
 /// session a connection has.
 ///
 /// A server may reply to the spare's login and still not answer the question: the login is slow, the server is full, or
-/// a pooler is paused or full. It then counts as slow too, until the statement is `base::max_wait_for_slow_store` old.
-/// A host's connections do not show those replies, so for them any silence counts as slow for that long.
+/// a pooler is paused or full. It then counts as slow too, until the statement is
+/// `nebis::detail::max_wait_for_slow_store` old. A host's connections do not show those replies, so for them any
+/// silence counts as slow for that long.
 ///
 /// Closing a connection does not end a commit that waits for a standby. So a connection whose caller stops waiting is
 /// kept until its statement has ended, and while two are kept, no other is opened. If its reply arrives, it is used

@@ -44,13 +44,6 @@ std::optional<Status> status_of(std::string_view word) {
     return std::nullopt;
 }
 
-bool decode_base64(std::string text, std::string& out) {
-    std::erase(text, '=');
-    std::replace(text.begin(), text.end(), '+', '-');
-    std::replace(text.begin(), text.end(), '/', '_');
-    return base::from_base64url(text, out);
-}
-
 std::optional<Transaction> transaction_of(const json::value& reply) {
     const json::value* global = member(reply, "transaction");
     const json::value* branches = member(reply, "branches");
@@ -64,7 +57,7 @@ std::optional<Transaction> transaction_of(const json::value& reply) {
         if (const std::string op = text_member(row, "op"); op != "confirm" && op != "action") continue;
         RegisteredBranch branch{
             text_member(row, "branch_id"), text_member(row, "url"), {}, text_member(row, "status") == "failed"};
-        if (!decode_base64(text_member(row, "bin_data"), branch.payload)) return std::nullopt;
+        if (!base::from_base64(text_member(row, "bin_data"), branch.payload)) return std::nullopt;
         transaction.branches.push_back(std::move(branch));
     }
     return transaction;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "gateway_json.hpp"
 
+#include "base/digest.hpp"
 #include "base/number.hpp"
-#include "base64.hpp"
 
 #include <boost/json.hpp>
 
@@ -26,7 +26,7 @@ std::string number(std::int64_t value) { return std::to_string(value); }
 json::object compare(std::string_view key, std::string_view target, std::string_view result, std::string_view field,
                      std::string value) {
     json::object one;
-    one["key"] = to_base64(key);
+    one["key"] = base::to_base64(key);
     one["target"] = target;
     one["result"] = result;
     one[field] = std::move(value);
@@ -35,15 +35,15 @@ json::object compare(std::string_view key, std::string_view target, std::string_
 
 json::array is_between(std::string_view key, std::string_view low, std::string_view high) {
     json::array both;
-    both.push_back(compare(key, "VALUE", "GREATER", "value", to_base64(low)));
-    both.push_back(compare(key, "VALUE", "LESS", "value", to_base64(high)));
+    both.push_back(compare(key, "VALUE", "GREATER", "value", base::to_base64(low)));
+    both.push_back(compare(key, "VALUE", "LESS", "value", base::to_base64(high)));
     return both;
 }
 
 json::object put(std::string_view key, std::string_view value, std::int64_t lease) {
     json::object request;
-    request["key"] = to_base64(key);
-    request["value"] = to_base64(value);
+    request["key"] = base::to_base64(key);
+    request["value"] = base::to_base64(value);
     if (lease == 0)
         request["ignore_lease"] = true;
     else
@@ -56,7 +56,7 @@ json::object put(std::string_view key, std::string_view value, std::int64_t leas
 
 json::object look(std::string_view key) {
     json::object request;
-    request["key"] = to_base64(key);
+    request["key"] = base::to_base64(key);
     json::object operation;
     operation["request_range"] = std::move(request);
     return operation;
@@ -94,7 +94,8 @@ std::optional<std::string> bytes(const json::object& in, std::string_view name) 
     const auto* const found = in.if_contains(name);
     if (!found) return std::string();
     const auto* const text = found->if_string();
-    return text ? from_base64(std::string_view(text->data(), text->size())) : std::nullopt;
+    std::string bytes;
+    return text && base::from_base64(*text, bytes) ? std::optional(std::move(bytes)) : std::nullopt;
 }
 
 const json::object* object_at(const json::object& in, std::string_view name) {
@@ -180,7 +181,7 @@ std::string put_if_between(std::string_view key, std::string_view low, std::stri
 
 std::string delete_if_between(std::string_view key, std::string_view low, std::string_view high) {
     json::object request;
-    request["key"] = to_base64(key);
+    request["key"] = base::to_base64(key);
     request["prev_kv"] = true;
     json::object operation;
     operation["request_delete_range"] = std::move(request);

@@ -3,10 +3,9 @@
 
 #include "base/ascii.hpp"
 #include "base/host_port.hpp"
+#include "base/input/url_text.hpp"
 #include "errors.hpp"
 #include "http_client/url.hpp"
-
-#include <algorithm>
 
 namespace nebis::elasticsearch {
 namespace {
@@ -19,21 +18,11 @@ Error invalid_url(const std::string& why) {
                            "characters of the password, or set `password-file`");
 }
 
-/// Removes "scheme://" from `text`, and returns the scheme in lower case.
-std::string take_scheme(std::string_view& text) {
-    const auto end = text.find("://");
-    if (end == std::string_view::npos) return {};
-    std::string scheme(text.substr(0, end));
-    std::ranges::transform(scheme, scheme.begin(), base::lower);
-    text.remove_prefix(end + 3);
-    return scheme;
-}
-
 Result<void> add_node(Nodes& nodes, std::string_view text, std::uint16_t default_port) {
     if (const auto at = text.rfind('@'); at != std::string_view::npos) {
         std::string_view login = text.substr(0, at);
-        std::string username = http_client::url_decoded(std::string(base::next_piece(login, ':')));
-        std::string password = http_client::url_decoded(std::string(login));
+        std::string username = base::percent_decoded(base::next_piece(login, ':'));
+        std::string password = base::percent_decoded(login);
         // This also catches a comma in a password, whose first part would otherwise be shown as an address.
         if (!nodes.addresses.empty() && (username != nodes.username || password != nodes.password))
             return invalid_url("has nodes with different logins");
@@ -58,7 +47,7 @@ Result<void> add_node(Nodes& nodes, std::string_view text, std::uint16_t default
 
 Result<Nodes> parse_nodes(std::string_view url, bool tls) {
     url = base::trim(url);
-    const std::string scheme = take_scheme(url);
+    const std::string scheme = base::take_scheme(url).value_or("");
     if (!scheme.empty() && scheme != "http" && scheme != "https" && scheme != "elasticsearch" && scheme != "opensearch")
         return invalid_url("must start with https://, http://, elasticsearch:// or opensearch://");
     if (tls && scheme == "http") return invalid_url("starts with http://, but `tls` is true");
@@ -67,7 +56,7 @@ Result<Nodes> parse_nodes(std::string_view url, bool tls) {
     nodes.tls = tls || scheme == "https";
     while (!url.empty()) {
         std::string_view node = base::trim(base::next_piece(url, ','));
-        if (const std::string own = take_scheme(node); !own.empty() && own != scheme)
+        if (const std::string own = base::take_scheme(node).value_or(""); !own.empty() && own != scheme)
             return invalid_url("has nodes with different schemes");
         if (auto added = add_node(nodes, node, default_port); !added) return added.error();
         if (nodes.addresses.size() > max_nodes)

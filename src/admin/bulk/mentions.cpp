@@ -2,7 +2,7 @@
 #include "admin/bulk/mentions.hpp"
 
 #include "base/ascii.hpp"
-#include "base/utf8.hpp"
+#include "base/input/utf8.hpp"
 
 #include <algorithm>
 #include <set>
@@ -18,9 +18,7 @@ constexpr std::size_t tail_bytes = sizeof(std::uint64_t);
 std::string take_folded(std::string_view& text) {
     const std::string_view bytes = text.substr(0, std::max<std::size_t>(1, base::utf8_sequence(text)));
     text.remove_prefix(bytes.size());
-    std::uint32_t code = static_cast<unsigned char>(bytes.front());
-    if (bytes.size() > 1) code &= 0xFFU >> (bytes.size() + 1);
-    for (const char byte : bytes.substr(1)) code = code << 6 | (static_cast<unsigned char>(byte) & 0x3FU);
+    char32_t code = bytes.size() > 1 ? base::code_point(bytes) : static_cast<unsigned char>(bytes.front());
     if (code >= 0xFF01 && code <= 0xFF5E) code -= 0xFEE0;  // full-width ASCII
     if (code < 0x80) {
         const char c = base::lower(static_cast<char>(code));

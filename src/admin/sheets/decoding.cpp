@@ -3,7 +3,7 @@
 
 #include "base/ascii.hpp"
 #include "base/json_writer.hpp"
-#include "base/utf8.hpp"
+#include "base/input/utf8.hpp"
 
 // The portable library may need nothing but the system's C library, which has iconv only on Linux.
 #if defined(__linux__) || !defined(NEBIS_PORTABLE)

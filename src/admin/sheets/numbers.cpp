@@ -3,8 +3,8 @@
 
 #include "admin/sheets/cells.hpp"
 #include "base/ascii.hpp"
+#include "base/input/utf8.hpp"
 #include "base/number.hpp"
-#include "base/utf8.hpp"
 
 #include <algorithm>
 
@@ -22,9 +22,9 @@ constexpr std::string_view currencies =
 std::string in_half_width(std::string_view text) {
     std::string narrow;
     while (!text.empty()) {
-        const std::string_view bytes = text.substr(0, 3);
-        const bool is_wide = base::utf8_sequence(text) == 3 && bytes >= "\uFF01" && bytes <= "\uFF5E";
-        narrow += is_wide ? static_cast<char>(' ' + (bytes[1] & 1) * 64 + (bytes[2] & 63)) : bytes[0];
+        const char32_t code = base::utf8_sequence(text) == 3 ? base::code_point(text) : 0;
+        const bool is_wide = code >= 0xFF01 && code <= 0xFF5E;
+        narrow += is_wide ? static_cast<char>(code - 0xFEE0) : text.front();
         text.remove_prefix(is_wide ? 3 : 1);
     }
     return narrow;

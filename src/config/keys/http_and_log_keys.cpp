@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/input/url_text.hpp"
 #include "config/key_table.hpp"
 #include "config/value_checks.hpp"
-
-#include <algorithm>
 
 /// The rows of `http`, `messages` and `log`.
 namespace nebis::config {
@@ -11,15 +10,10 @@ namespace {
 // Browsers send an origin as scheme://host[:port], so an entry with a path or a wildcard inside would never match.
 std::optional<Complaint> check_origin(std::string_view text) {
     if (text == "*") return std::nullopt;
-    const auto separator = text.find("://");
-    if (separator != std::string_view::npos && separator > 0 && separator + 3 < text.size()) {
-        const auto allowed = [](char c) {
-            return c > ' ' && c < 0x7f && std::string_view("/*?#@,\\\"").find(c) == std::string_view::npos;
-        };
-        if (std::ranges::all_of(text.substr(0, separator), allowed) &&
-            std::ranges::all_of(text.substr(separator + 3), allowed))
-            return std::nullopt;
-    }
+    const auto allowed = [](std::string_view part) {
+        return !part.empty() && base::is_printable(part) && part.find_first_of(" /*?#@,\\\"") == std::string_view::npos;
+    };
+    if (allowed(base::take_scheme(text).value_or("")) && allowed(text)) return std::nullopt;
     return Complaint{"is not an origin",
                      "write scheme://host or scheme://host:port without a path or a trailing slash, or \"*\" for all"};
 }

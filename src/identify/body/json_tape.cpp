@@ -2,8 +2,8 @@
 #include "identify/body/json_tape.hpp"
 
 #include "base/ascii.hpp"
+#include "base/input/utf8.hpp"
 #include "base/per_thread.hpp"
-#include "base/utf8.hpp"
 
 #include <boost/json/basic_parser_impl.hpp>
 
@@ -186,19 +186,12 @@ struct TapeParserOf : TapeParser {
     TapeParserOf() : TapeParser(stack_safe(strings)) {}
 };
 
-/// The offset of the first byte that is not UTF-8, or the size of the text.
-std::size_t utf8_prefix(std::string_view text) noexcept {
-    std::size_t at = 0;
-    while (const std::size_t size = base::utf8_sequence(text.substr(at))) at += size;
-    return at;
-}
-
 std::string why(const boost::system::error_code& code, std::size_t depth, std::string_view body, std::size_t stop) {
     using boost::json::error;
     if (code == error::too_deep) return "is nested deeper than " + std::to_string(depth) + " levels";
     if (code == error::exponent_overflow) return "has a number whose exponent is too large";
     const auto at = [](std::size_t offset) { return "is not JSON in UTF-8: at byte " + std::to_string(offset + 1); };
-    if (const std::size_t valid = utf8_prefix(body); valid < body.size())
+    if (const std::size_t valid = base::utf8_prefix(body); valid < body.size())
         return at(valid) + " it has text in another encoding; send it as UTF-8";
     const bool surrogate = code == error::illegal_leading_surrogate || code == error::illegal_trailing_surrogate ||
                            code == error::expected_utf16_escape;

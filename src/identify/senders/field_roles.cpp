@@ -2,6 +2,7 @@
 #include "identify/senders/field_roles.hpp"
 
 #include "base/ascii.hpp"
+#include "nebis/detail/defaults.hpp"
 
 #include <algorithm>
 #include <array>
@@ -104,9 +105,9 @@ constexpr auto harmless_ends = std::to_array<std::string_view>(
 
 FieldRole role_of(std::string_view name, bool only_accounts) {
     // The headers of nearly every request are decided without a search.
-    static constexpr auto common_names =
-        std::to_array<std::string_view>({"Content-Type", "Idempotency-Key", "User-Agent", "Accept", "Accept-Encoding",
-                                         "Accept-Language", "X-Forwarded-For", "X-Forwarded-Proto", "Postman-Token"});
+    static constexpr auto common_names = std::to_array<std::string_view>(
+        {"Content-Type", nebis::detail::default_key_header, "User-Agent", "Accept", "Accept-Encoding",
+         "Accept-Language", "X-Forwarded-For", "X-Forwarded-Proto", "Postman-Token"});
     for (const std::string_view common : common_names)
         if (base::equal_ignoring_case(name, common)) return FieldRole::none;
     if (base::equal_ignoring_case(name, "Authorization")) return FieldRole::credential;

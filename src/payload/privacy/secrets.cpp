@@ -94,10 +94,8 @@ bool has_secret(std::string_view text) {
 
 bool is_secret_java_field(const Header& header) {
     if (!header.name.starts_with(java_field_header)) return false;
-    std::string encoded = header.value.substr(0, header.value.find('=')), json;
-    std::ranges::replace(encoded, '+', '-');
-    std::ranges::replace(encoded, '/', '_');
-    if (!base::from_base64url(encoded, json)) return false;
+    std::string json;
+    if (!base::from_base64(header.value.substr(0, header.value.find('=')), json)) return false;
     const bool is_text = json.ends_with('"') && !json.ends_with("\"\"");
     return (is_text && is_secret_name(std::string_view(header.name).substr(java_field_header.size()))) ||
            has_secret(json);

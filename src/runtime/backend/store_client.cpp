@@ -4,6 +4,7 @@
 #include "base/failpoint.hpp"
 #include "base/owner_id.hpp"
 #include "base/resource_errors.hpp"
+#include "nebis/detail/defaults.hpp"
 #include "nebis/split.hpp"
 #include "runtime/backend/refused_writes.hpp"
 
@@ -191,7 +192,7 @@ bool StoreClient::can_catch_up() const {
     const Clock::duration each = pace_.usual_write();
     if (!queue_ || each < std::chrono::milliseconds(10)) return true;
     const auto rounds = static_cast<std::int64_t>(queue_->depth() / (traits_.max_sessions * traits_.batch_max));
-    return each * rounds < base::max_wait_for_slow_store * 2 / 3;
+    return each * rounds < nebis::detail::max_wait_for_slow_store * 2 / 3;
 }
 
 // ---- health

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/context/operation_state.hpp"
 
+#include "nebis/detail/defaults.hpp"
 #include "runtime/backend/gate_client.hpp"
 #include "runtime/context/gate_use.hpp"
 
@@ -60,7 +61,7 @@ std::string header_of(const KeyRule& key) {
     switch (key.kind()) {
         case KeyRule::Kind::header: return key.text();
         case KeyRule::Kind::token: return key.text();
-        case KeyRule::Kind::automatic: return "Idempotency-Key";
+        case KeyRule::Kind::automatic: return nebis::detail::default_key_header;
         default: return {};
     }
 }

@@ -2,6 +2,7 @@
 #include "nebis/health.hpp"
 
 #include "nebis/configuration.hpp"
+#include "nebis/detail/defaults.hpp"
 #include "runtime/engine/core.hpp"
 
 #include <algorithm>
@@ -48,7 +49,7 @@ Health Core::health() const {
     const config::Settings& settings = context()->settings;
     const Deadline now = std::chrono::steady_clock::now(), first = now + settings.defaults.budget;
     const Deadline limit =
-        settings.defaults.budget == config::default_budget ? now + base::max_wait_for_slow_store : first;
+        settings.defaults.budget == config::default_budget ? now + nebis::detail::max_wait_for_slow_store : first;
     const auto check = [&](auto& client, const auto& deadline) {
         if (is_unavailable(client.state())) unavailable.insert(client.reporter().name());
         client.probe(deadline);

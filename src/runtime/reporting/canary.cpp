@@ -3,6 +3,7 @@
 
 #include "base/digest.hpp"
 #include "base/owner_id.hpp"
+#include "nebis/detail/defaults.hpp"
 #include "runtime/call/call.hpp"
 #include "runtime/reporting/note_store.hpp"
 
@@ -22,7 +23,7 @@ std::pair<config::Settings, Policy> canary_setup(const config::Settings& global)
     settings.defaults.local_cache = {};  // the replay must come from the lock service or the store
     return {std::move(settings),
             {.operation = std::string(canary_operation),
-             .key = header("Idempotency-Key"),
+             .key = header(nebis::detail::default_key_header),
              .scope = Scope::shared,
              .retention = std::chrono::minutes(10),
              .on_duplicate = OnDuplicate::wait}};
@@ -30,7 +31,7 @@ std::pair<config::Settings, Policy> canary_setup(const config::Settings& global)
 
 void run_canary(const std::shared_ptr<EngineContext>& engine, const std::shared_ptr<OperationState>& operation) {
     const std::string key = base::to_hex(base::new_owner_id().bytes);
-    const Request request{.headers = {{"Idempotency-Key", key}}};
+    const Request request{.headers = {{nebis::detail::default_key_header, key}}};
     const Handler handler([](const Request&, Execution&) {
         return Response{200, {}, base::to_hex(base::new_owner_id().bytes), false};
     });

@@ -3,6 +3,7 @@
 
 #include "base/json_writer.hpp"
 #include "config/key_table.hpp"
+#include "nebis/detail/defaults.hpp"
 #include "runtime/reporting/json_fields.hpp"
 
 #include <algorithm>
@@ -26,7 +27,7 @@ std::string comma_separated(const std::vector<std::string>& items) {
 std::string describe_key_source(const KeyRule& rule) {
     const auto text_or = [&](const char* usual) { return rule.text().empty() ? usual : rule.text(); };
     switch (rule.kind()) {
-        case KeyRule::Kind::header: return "header " + text_or("Idempotency-Key");
+        case KeyRule::Kind::header: return "header " + text_or(nebis::detail::default_key_header);
         case KeyRule::Kind::token: return "one-time token " + text_or("X-Idempotent-Token");
         case KeyRule::Kind::expression: return "expression " + rule.text();
         case KeyRule::Kind::fields: return "fields " + comma_separated(rule.fields());

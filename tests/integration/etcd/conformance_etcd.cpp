@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base64.hpp"
+#include "base/digest.hpp"
 #include "nebis/conformance.hpp"
 #include "nebis/redis.hpp"
 #include "support/etcd_server.hpp"
@@ -39,8 +39,8 @@ std::shared_ptr<nebis::Lock> lock(const std::string& prefix) {
     // The one permission that the README lists.
     server().ask("/v3/auth/role/grant",
                  R"({"name":"nebis","perm":{"permType":"READWRITE","key":")" +
-                     nebis::etcd::to_base64(prefix + "idempotent:lock:") + R"(","range_end":")" +
-                     nebis::etcd::to_base64(prefix + "idempotent:lock;") + R"("}})",
+                     nebis::base::to_base64(prefix + "idempotent:lock:") + R"(","range_end":")" +
+                     nebis::base::to_base64(prefix + "idempotent:lock;") + R"("}})",
                  server().token("root", "word"));
     auto with = server().options();
     with.key_prefix = prefix;

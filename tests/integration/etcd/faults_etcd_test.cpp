@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base64.hpp"
+#include "base/digest.hpp"
 #include "support/etcd_server.hpp"
 #include "support/eventually.hpp"
 #include "toolkit/lock_value.hpp"
@@ -118,7 +118,7 @@ TEST(EtcdFaults, restored_to_nothing_locks_are_only_hints) {
     EtcdServer server;
     const auto lock = server.lock();
     ASSERT_TRUE(lock.acquired("k", 1));
-    const std::string begin = etcd::to_base64("idempotent:lock:"), end = etcd::to_base64("idempotent:lock;");
+    const std::string begin = base::to_base64("idempotent:lock:"), end = base::to_base64("idempotent:lock;");
     server.ask("/v3/kv/deleterange", R"({"key":")" + begin + R"(","range_end":")" + end + R"("})");
     EXPECT_FALSE(*lock.renew("k", 1));
     EXPECT_FALSE(*lock.release("k", 1));
@@ -162,8 +162,8 @@ TEST(EtcdFaults, S38_prefixes_keep_environments_apart) {
 class EtcdUsers : public testing::Test {
 protected:
     EtcdUsers() {
-        const std::string begin = etcd::to_base64("shop:idempotent:lock:"),
-                          end = etcd::to_base64("shop:idempotent:lock;");
+        const std::string begin = base::to_base64("shop:idempotent:lock:"),
+                          end = base::to_base64("shop:idempotent:lock;");
         for (const char* name : {"root", "shop", "poor"})
             server.ask("/v3/auth/user/add", R"({"name":")" + std::string(name) + R"(","password":"word"})");
         for (const char* name : {"root", "shop"}) {

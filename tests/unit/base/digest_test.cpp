@@ -74,6 +74,31 @@ TEST(Digest, base64url_fits_rfc4648_and_round_trips) {
     }
 }
 
+TEST(Digest, base64_is_written_with_padding_and_read_in_either_alphabet) {
+    EXPECT_EQ(base::to_base64("foobar"), "Zm9vYmFy");
+    EXPECT_EQ(base::to_base64("\xfb\xff\xfe\xfb"), "+//++w==");
+    std::string out;
+    for (const char* text : {"+//++w==", "+//++w", "-__--w"}) {
+        EXPECT_TRUE(base::from_base64(text, out));
+        EXPECT_EQ(out, "\xfb\xff\xfe\xfb");
+    }
+    for (const char* text : {"A", "AB", " ABC", "ABC ", "AB\n=", "A===", "AA=A", "Zm9v\nZg="})
+        EXPECT_FALSE(base::from_base64(text, out)) << text;
+}
+
+TEST(Digest, no_changed_or_added_character_gives_the_same_bytes) {
+    for (const std::string bytes : {"", "\xfb", "\xfb\xff", "\xfb\xff\xfe", "four"}) {
+        const std::string text = base::to_base64url(bytes);
+        for (std::size_t at = 0; at <= text.size(); ++at)
+            for (int c = 0; c < 256; ++c)
+                for (const std::size_t replaced : {0U, 1U}) {
+                    std::string other = text, out;
+                    other.replace(at, replaced, 1, static_cast<char>(c));
+                    EXPECT_EQ(base::from_base64url(other, out) && out == bytes, other == text) << other;
+                }
+    }
+}
+
 TEST(Digest, base64url_has_one_text_for_each_value) {
     std::string out;
     EXPECT_FALSE(base::from_base64url("Z", out)) << "a lone character";

@@ -2,7 +2,7 @@
 // S63: one catalogue of messages.
 #include "telemetry/messages.hpp"
 
-#include "base/utf8.hpp"
+#include "base/input/utf8.hpp"
 
 #include <gtest/gtest.h>
 
@@ -12,15 +12,6 @@
 namespace nebis::telemetry {
 namespace {
 
-bool is_utf8(std::string_view text) {
-    while (!text.empty()) {
-        const auto length = base::utf8_sequence(text);
-        if (length == 0) return false;
-        text.remove_prefix(length);
-    }
-    return true;
-}
-
 TEST(Messages, S63_every_message_has_an_id_and_both_languages) {
     std::set<std::string_view> ids;
     for (const auto& row : message_table()) {
@@ -28,7 +19,7 @@ TEST(Messages, S63_every_message_has_an_id_and_both_languages) {
         EXPECT_TRUE(std::ranges::all_of(row.id, [](char c) { return (c >= 'a' && c <= 'z') || c == '-'; })) << row.id;
         EXPECT_TRUE(row.en.ends_with('.')) << row.id;
         EXPECT_TRUE(row.zh.ends_with("。")) << row.id;
-        EXPECT_TRUE(is_utf8(row.zh)) << row.id;
+        EXPECT_TRUE(base::is_utf8(row.zh)) << row.id;
         EXPECT_EQ(id(row.message), row.id);
         EXPECT_EQ(message_of(row.id), row.message);
     }

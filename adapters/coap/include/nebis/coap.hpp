@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "nebis/detail/defaults.hpp"
 #include "nebis/engine.hpp"
 
 #include <coap3/coap.h>
@@ -44,7 +45,7 @@ struct Caller {
 Certainty certainty_of(const Reply& reply) noexcept;
 
 /// The key is the value of the option `ServerOptions::key_option`.
-inline KeyRule key_option() { return header("Idempotency-Key"); }
+inline KeyRule key_option() { return header(nebis::detail::default_key_header); }
 
 struct ServerOptions {
     /// The UDP address: "127.0.0.1:5683" or "[::1]:5683"; port 0 picks a free port. Empty: only the endpoints that the

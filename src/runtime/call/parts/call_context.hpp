@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "nebis/detail/defaults.hpp"
 #include "runtime/attempt/execution_state.hpp"
 #include "runtime/context/engine_context.hpp"
 #include "runtime/context/operation_state.hpp"
@@ -29,7 +30,7 @@ struct CallContext {
     /// `since`.
     StoreDeadline while_alive(Deadline deadline, Deadline since) const noexcept {
         if (!settings().waits_for_slow_store) return deadline;
-        return {deadline, since, since + base::max_wait_for_slow_store, settings().budget / 2};
+        return {deadline, since, since + nebis::detail::max_wait_for_slow_store, settings().budget / 2};
     }
     /// The deadline of a mark, or of other work on the store that has a time budget of its own.
     StoreDeadline own_budget() const noexcept {

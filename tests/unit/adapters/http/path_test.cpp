@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "path.hpp"
 
+#include "base/input/url_text.hpp"
+
 #include <gtest/gtest.h>
 
 #include <string>
@@ -68,8 +70,8 @@ TEST(HttpPath, B065_authority) {
 }
 
 TEST(HttpPath, segments_are_unescaped) {
-    EXPECT_EQ(unescaped("a%20b%C3%A9"), "a b\xC3\xA9");
-    EXPECT_EQ(unescaped("100%"), "100%");
+    EXPECT_EQ(nebis::base::percent_decoded("a%20b%C3%A9"), "a b\xC3\xA9");
+    EXPECT_EQ(nebis::base::percent_decoded("100%"), "100%");
 }
 
 }  // namespace

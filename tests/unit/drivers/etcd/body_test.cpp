@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base64.hpp"
 #include "errors.hpp"
 #include "gateway_json.hpp"
 #include "http.hpp"
@@ -16,18 +15,6 @@ namespace {
 
 using namespace nebis;
 using namespace nebis::etcd;
-
-TEST(EtcdBase64, every_length_comes_back_and_nonsense_does_not) {
-    std::string bytes;
-    for (int i = 0; i < 300; ++i) {
-        EXPECT_EQ(from_base64(to_base64(bytes)), bytes);
-        bytes.push_back(static_cast<char>(i * 7));
-    }
-    EXPECT_EQ(to_base64("foobar"), "Zm9vYmFy");  // RFC 4648, 10
-    EXPECT_EQ(to_base64("foob"), "Zm9vYg==");
-    for (const char* bad : {"A", "AB", "ABC", " ABC", "ABC ", "AB\n=", "A===", "====", "AB=C", "AB-_", "Zm9v\nZg="})
-        EXPECT_FALSE(from_base64(bad)) << bad;
-}
 
 TEST(LockValue, comes_back_and_later_ones_of_one_owner_are_greater) {
     Owner one;
