@@ -5,9 +5,10 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
+#include <chrono>
 #include <cstdio>
 #include <cstdlib>
-#include <ctime>
+#include <format>
 #include <fstream>
 #include <string>
 #include <thread>
@@ -55,11 +56,7 @@ Machine machine() {
     m.build = NEBIS_BUILD_FLAGS;
     m.sqlite = sqlite3_libversion();
     m.commit = commit();
-    const std::time_t now = std::time(nullptr);
-    std::tm utc{};
-    char text[32];
-    std::strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%SZ", gmtime_r(&now, &utc));
-    m.time = text;
+    m.time = std::format("{:%FT%T}Z", std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now()));
     if (getloadavg(&m.load, 1) != 1) m.load = 0;
     return m;
 }

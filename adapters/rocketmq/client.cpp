@@ -14,7 +14,7 @@
 
 #include <algorithm>
 #include <array>
-#include <ctime>
+#include <format>
 #include <fstream>
 #include <sstream>
 
@@ -50,11 +50,8 @@ std::string pem_file(const std::string& path) {
 }
 
 void sign(grpc::ClientContext& context, const messaging::Settings& settings) {
-    const std::time_t now = std::time(nullptr);
-    std::tm utc{};
-    std::array<char, 32> text{};
-    const std::string time(text.data(),
-                           std::strftime(text.data(), text.size(), "%Y%m%dT%H%M%SZ", gmtime_r(&now, &utc)));
+    const auto now = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
+    const std::string time = std::format("{:%Y%m%dT%H%M%S}Z", now);
     std::array<unsigned char, 20> signature{};
     HMAC(EVP_sha1(), settings.password.data(), static_cast<int>(settings.password.size()),
          reinterpret_cast<const unsigned char*>(time.data()), time.size(), signature.data(), nullptr);

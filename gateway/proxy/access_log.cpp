@@ -7,12 +7,11 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
 #include <condition_variable>
 #include <cstdio>
 #include <cstring>
-#include <ctime>
+#include <format>
 #include <thread>
 
 namespace nebis::gateway {
@@ -45,14 +44,8 @@ std::string_view trace_id_of(std::string_view traceparent) {
 }
 
 std::string access_line(const AccessEntry& entry) {
-    timespec now{};
-    std::timespec_get(&now, TIME_UTC);
-    std::tm utc{};
-    ::gmtime_r(&now.tv_sec, &utc);
-    std::array<char, 160> text{};
-    const auto size = std::strftime(text.data(), text.size(), R"({"ts":"%FT%T)", &utc);
-    std::snprintf(text.data() + size, text.size() - size, ".%03ldZ\"", now.tv_nsec / 1'000'000);
-    std::string line = text.data();
+    const auto now = std::chrono::floor<std::chrono::milliseconds>(std::chrono::system_clock::now());
+    std::string line = std::format(R"({{"ts":"{:%FT%T}Z")", now);
     append_member(line, "peer", entry.peer);
     append_member(line, "client", entry.client);
     append_member(line, "method", entry.method);
@@ -66,8 +59,8 @@ std::string access_line(const AccessEntry& entry) {
     append_member(line, "request_id", entry.request_id);
     append_member(line, "trace_id", trace_id_of(entry.traceparent));
     const long micros = std::chrono::duration_cast<std::chrono::microseconds>(entry.duration).count();
-    std::snprintf(text.data(), text.size(), ",\"duration_ms\":%ld.%03ld,\"sent_bytes\":", micros / 1000, micros % 1000);
-    return line.append(text.data()).append(std::to_string(entry.sent_bytes)).append("}\n");
+    line += std::format(R"(,"duration_ms":{}.{:03},"sent_bytes":{})", micros / 1000, micros % 1000, entry.sent_bytes);
+    return std::move(line) + "}\n";
 }
 
 }  // namespace

@@ -5,13 +5,14 @@
 #include "base/ascii.hpp"
 #include "base/json_writer.hpp"
 #include "base/number.hpp"
+#include "config/input/value_spellings.hpp"
 #include "public/refusals.hpp"
 
 #include <boost/json/parse.hpp>
 
 #include <algorithm>
 #include <array>
-#include <cstdio>
+#include <format>
 #include <utility>
 
 namespace nebis {
@@ -111,14 +112,7 @@ Result<RecordStatus> parse_record_status(std::string_view name) {
 }
 
 Result<std::chrono::milliseconds> parse_time_range(std::string_view text) {
-    constexpr std::pair<char, std::int64_t> units[] = {
-        {'s', 1}, {'m', 60}, {'h', 3'600}, {'d', 86'400}, {'w', 604'800}};
-    text = base::trim(text);
-    for (const auto& [unit, length] : units) {
-        if (!text.ends_with(unit)) continue;
-        const auto number = base::parse_number<std::uint32_t>(base::trim(text.substr(0, text.size() - 1)));
-        if (number && *number > 0) return std::chrono::milliseconds(std::chrono::seconds(*number * length));
-    }
+    if (const auto range = config::parse_duration(base::trim(text)); range && range->count() > 0) return *range;
     return admin::invalid("the length of time is invalid", "write a number and a unit, such as 90s, 15m, 24h or 7d");
 }
 
@@ -130,16 +124,8 @@ Result<StoreMillis> parse_time(std::string_view text) {
 
 std::string format_time(StoreMillis time) {
     constexpr StoreMillis end_of_9999 = 253'402'300'799'999;
-    time = std::clamp<StoreMillis>(time, 0, end_of_9999);
-    const std::chrono::sys_time<std::chrono::milliseconds> point{std::chrono::milliseconds(time)};
-    const auto midnight = std::chrono::floor<std::chrono::days>(point);
-    const std::chrono::year_month_day date(midnight);
-    const auto of_day = static_cast<int>((point - midnight).count());
-    std::array<char, 64> text{};
-    std::snprintf(text.data(), text.size(), "%04d-%02u-%02uT%02d:%02d:%02d.%03dZ", static_cast<int>(date.year()),
-                  static_cast<unsigned>(date.month()), static_cast<unsigned>(date.day()), of_day / 3'600'000,
-                  of_day / 60'000 % 60, of_day / 1000 % 60, of_day % 1000);
-    return text.data();
+    const std::chrono::milliseconds since_epoch(std::clamp<StoreMillis>(time, 0, end_of_9999));
+    return std::format("{:%FT%T}Z", std::chrono::sys_time<std::chrono::milliseconds>(since_epoch));
 }
 
 }  // namespace nebis

@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <array>
 #include <cstdio>
+#include <format>
 
 namespace nebis::telemetry {
 namespace {
@@ -73,27 +74,13 @@ private:
     std::string out_ = "{";
 };
 
-std::string rfc3339(std::chrono::system_clock::time_point time) {
-    using namespace std::chrono;
-    const auto millis = floor<milliseconds>(time);
-    const auto day = floor<days>(millis);
-    const year_month_day date{day};
-    const hh_mm_ss clock{millis - day};
-    std::array<char, 64> text{};
-    std::snprintf(text.data(), text.size(), "%04d-%02u-%02uT%02d:%02d:%02d.%03dZ", static_cast<int>(date.year()),
-                  static_cast<unsigned>(date.month()), static_cast<unsigned>(date.day()),
-                  static_cast<int>(clock.hours().count()), static_cast<int>(clock.minutes().count()),
-                  static_cast<int>(clock.seconds().count()), static_cast<int>(clock.subseconds().count()));
-    return text.data();
-}
-
 }  // namespace
 
 std::string json_line(const Event& event, std::chrono::system_clock::time_point time, std::string_view instance) {
     // The field limits keep the line within `longest_line`, unless many bytes must be escaped.
     constexpr std::size_t name = 64;
     Line line;
-    line.text("ts", rfc3339(time), name);
+    line.text("ts", std::format("{:%FT%T}Z", std::chrono::floor<std::chrono::milliseconds>(time)), name);
     line.text("level", word(event.level), name);
     line.text("msg", event.message, 160);
     line.text("operation", event.operation, name);

@@ -365,6 +365,19 @@ TEST(DuplicateCounter, NamesACallerByTheAccountsInItsHeaders) {
     EXPECT_THAT(telemetry::caller_label("\nx-user-id=" + std::string(80, 't'), ""), Not(HasSubstr("ttt")));
 }
 
+TEST(AdminInputs, ReadsDurationsAsTheConfigurationDoes) {
+    for (const char* text : {"90m", " 90 m ", "5400s", "1h30m", "1.5h", "90min"})
+        EXPECT_EQ(parse_time_range(text).value(), std::chrono::minutes(90)) << text;
+    EXPECT_EQ(parse_time_range("2w").value(), std::chrono::days(14));
+    for (const char* text : {"", "0s", "1M", "1.000s", "h"}) EXPECT_FALSE(parse_time_range(text)) << text;
+}
+
+TEST(AdminInputs, WritesTimesWithMilliseconds) {
+    EXPECT_EQ(format_time(-1), "1970-01-01T00:00:00.000Z");
+    EXPECT_EQ(format_time(1'769'851'805'007), "2026-01-31T09:30:05.007Z");
+    EXPECT_EQ(format_time(INT64_MAX), "9999-12-31T23:59:59.999Z");
+}
+
 TEST(AdminInputs, ReadsTimesAsPeopleWriteThem) {
     for (const char* text :
          {"2026-01-31T09:30:00Z", "2026-01-31 09:30", "2026-01-31T17:30+08:00", "2026-01-31T04:30:00.000-0500"})

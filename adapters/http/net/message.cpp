@@ -10,8 +10,8 @@
 
 #include <algorithm>
 #include <array>
-#include <cstdio>
-#include <ctime>
+#include <chrono>
+#include <format>
 #include <utility>
 
 namespace nebis::http {
@@ -20,19 +20,10 @@ namespace {
 
 /// The current time as an IMF-fixdate. Each thread formats it at most once a second.
 std::string_view date_now() {
-    thread_local std::time_t made_at = 0;
+    thread_local std::chrono::sys_seconds made_at;
     thread_local std::array<char, 32> text{};
-    const std::time_t now = std::time(nullptr);
-    if (now != made_at) {
-        constexpr const char* days[] = {"Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"};
-        constexpr const char* months[] = {"Jan", "Feb", "Mar", "Apr", "May", "Jun",
-                                          "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
-        std::tm utc{};
-        gmtime_r(&now, &utc);
-        std::snprintf(text.data(), text.size(), "%s, %02d %s %04d %02d:%02d:%02d GMT", days[utc.tm_wday], utc.tm_mday,
-                      months[utc.tm_mon], utc.tm_year + 1900, utc.tm_hour, utc.tm_min, utc.tm_sec);
-        made_at = now;
-    }
+    const auto now = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
+    if (std::exchange(made_at, now) != now) std::format_to(text.data(), "{:%a, %d %b %Y %T} GMT", now);
     return text.data();
 }
 

@@ -19,8 +19,8 @@ struct Unit {
 constexpr std::int64_t millis_per_hour = 3'600'000;
 constexpr std::int64_t millis_per_day = 24 * millis_per_hour;
 constexpr std::array time_units{
-    Unit{"ms", 1},       Unit{"s", 1'000},           Unit{"sec", 1'000},       Unit{"m", 60'000},
-    Unit{"min", 60'000}, Unit{"h", millis_per_hour}, Unit{"d", millis_per_day}};
+    Unit{"ms", 1},       Unit{"s", 1'000},           Unit{"sec", 1'000},        Unit{"m", 60'000},
+    Unit{"min", 60'000}, Unit{"h", millis_per_hour}, Unit{"d", millis_per_day}, Unit{"w", 7 * millis_per_day}};
 // KB, MB and GB are powers of 1024, as in Spring and nginx.
 constexpr std::array size_units{Unit{"b", 1},         Unit{"kb", 1 << 10}, Unit{"kib", 1 << 10}, Unit{"mb", 1 << 20},
                                 Unit{"mib", 1 << 20}, Unit{"gb", 1 << 30}, Unit{"gib", 1 << 30}};
@@ -71,9 +71,9 @@ std::string without_iso_marks(std::string text) {
 }
 
 std::optional<std::int64_t> duration_in(std::int64_t unit_millis, const std::string& text) {
-    const auto millis = quantity(without_iso_marks(text), time_units);
-    if (!millis || *millis % unit_millis != 0) return std::nullopt;
-    return *millis / unit_millis;
+    const auto duration = parse_duration(without_iso_marks(text));
+    if (!duration || duration->count() % unit_millis != 0) return std::nullopt;
+    return duration->count() / unit_millis;
 }
 
 /// "v0.7", "0.7.0" and the number 0.70 become "0.7". A properties file or an environment file keeps the quotes and
@@ -138,6 +138,10 @@ std::string lower_case(std::string_view text) {
     for (char& c : out)
         if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
     return out;
+}
+
+std::optional<std::chrono::milliseconds> parse_duration(std::string_view text) {
+    return quantity(text, time_units).transform([](std::int64_t millis) { return std::chrono::milliseconds(millis); });
 }
 
 bool is_version(const Row& row) { return row.kind == Kind::choice && row.path == "defaults"; }

@@ -3,6 +3,7 @@
 
 #include "config/key_table.hpp"
 
+#include <chrono>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -11,6 +12,9 @@
 namespace nebis::config {
 
 std::string lower_case(std::string_view text);
+
+/// Reads "90s", "1.5 h" or "1h30m". Units are in lower case, since an operator may mean a month by "1M".
+std::optional<std::chrono::milliseconds> parse_duration(std::string_view text);
 
 /// True if the row's choices are versions such as "0.7", which YAML and JSON also write as numbers.
 bool is_version(const Row& row);
