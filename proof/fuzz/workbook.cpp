@@ -17,7 +17,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     for (const char* name : {"xl/worksheets/sheet1.xml", "xl/sharedStrings.xml", "xl/styles.xml", "xl/workbook.xml",
                              "xl/_rels/workbook.xml.rels", "xl/comments1.xml"}) {
         const std::string_view xml = base::next_piece(rest, '\0');
-        parts.push_back({name, xml, xml.size()});
+        parts.push_back({name, xml.size(), [xml](const bulk::ZipEntry::Sink& sink) { return sink(xml); }});
     }
     bulk::TableBudget budget{.cells = 10'000};
     const auto sheets = bulk::read_workbook(parts, budget);

@@ -15,4 +15,4 @@ nebis_core_part(bulk_formats
     SOURCES sheets/cells.cpp bulk/columns.cpp sheets/csv.cpp sheets/decoding.cpp bulk/json.cpp bulk/matcher.cpp bulk/mentions.cpp
             sheets/numbers.cpp bulk/response_builder.cpp sheets/sheet.cpp sheets/table.cpp sheets/workbook.cpp
             sheets/workbook_numbers.cpp sheets/xml_walker.cpp sheets/zip.cpp sheets/budget.cpp bulk/amount_format.cpp
-    LINK ZLIB::ZLIB EXPAT::EXPAT)
+    LINK zip EXPAT::EXPAT)

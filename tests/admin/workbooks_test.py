@@ -6,6 +6,7 @@ import gzip
 import io
 import json
 import zipfile
+from unittest import mock
 
 import openpyxl
 import xlsxwriter
@@ -106,6 +107,12 @@ class Workbooks(AdminTest):
         self.assertIn("'held.pdf'", self.plan(with_pdf, *flags)["warnings"][0])
         self.assertIn("cannot be read", self.settle(with_pdf, "--free-unmentioned", *flags).stderr)
 
+    def test_zip64_with_padding_and_names_in_gbk(self):
+        with mock.patch("zipfile.ZIP64_LIMIT", 1):
+            content = archive({"a.csv": "order\nSO-1001\n", "NAME.csv": "order\nSO-1002\n"})
+        content = content.replace(b"NAME", "明细".encode("gbk")) + bytes(70_000)
+        self.assertEqual(self.plan(content, "--sheet", "明细.csv")["rows"][-1]["value"], "SO-1002")
+
     def test_a_link_without_its_saved_text_still_names_the_order(self):
         rows = [["order", "n"], ["SO-1001", 1], ['=HYPERLINK("#A1","SO-1002")', 2]]
         for content in (with_xlsxwriter(rows), with_openpyxl(rows)):
@@ -177,6 +184,8 @@ class Workbooks(AdminTest):
         for content, text in [
                 (good[:-30], "damaged"), (good.replace(b"1001", b"1002"), "damaged"),
                 (good[:directory + 8] + b"\1" + good[directory + 9:], "password"),
+                (good[:directory + 24] + b"\1" + good[directory + 25:], "damaged"),
+                (archive({f"{n}": "" for n in range(20_001)}), "1000 files"),
                 (archive({"a.csv": "a"}, zipfile.ZIP_BZIP2), "Deflate"),
                 (archive({"a.zip": good}), "inside an archive"),
                 (archive({"a.csv": bytes(129 << 20)}), "128 MiB"), (gzip.compress(bytes(33 << 20), 1), "32 MiB"),

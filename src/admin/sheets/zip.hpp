@@ -4,9 +4,7 @@
 #include "nebis/error.hpp"
 
 #include <cstddef>
-#include <cstdint>
 #include <functional>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -19,15 +17,13 @@ inline constexpr std::size_t max_unpacked_bytes = std::size_t{128} << 20;
 
 /// A file in an archive, to whose bytes it refers. **Errors**: `rejected_input` "invalid" for damaged data.
 struct ZipEntry {
-    std::string name;  ///< UTF-8
-    std::string_view packed;
-    std::size_t size = 0;  ///< after unpacking
-    bool is_deflated = false;
-    std::optional<std::uint32_t> checksum = {};
-
     using Sink = std::function<Result<void>(std::string_view piece)>;
-    /// Unpacks it in small pieces, and stops at the first error of `sink`. The checksum is compared at the end.
-    Result<void> read(const Sink& sink) const;
+
+    std::string name;      ///< UTF-8
+    std::size_t size = 0;  ///< after unpacking
+    /// Unpacks it in small pieces, and stops at the first error of the sink. The checksum is compared at the end.
+    std::function<Result<void>(const Sink&)> read;
+
     Result<std::string> whole() const;
 };
 
