@@ -26,6 +26,12 @@ TEST_F(BulkTest, ReadsFilesAsSpreadsheetsAndBanksSaveThem) {
         {"ref\t,note\t\n`SO-1\t,`007\t\n", "007"},
         {"\xB6\xA9\xB5\xA5,note\nSO-1,\xB3\xC9\xB9\xA6\n", "成功"},
         {"ref;note\nSO-1;M\xFCller\n", "Müller"},
+        {"ref,note\nSO-1,\xB3\xC9\xB9\xA6\n", "成功"},
+        {"ref,note\nSO-1,\xCD\xF5\x86\xB4\n", "王喆"},
+        {"ref,note\nSO-1,T\xD0\xF4\n", "T恤"},
+        {"ref;note\nSO-1;Gr\366\337e\n", "Größe"},
+        {"ref;note\nSO-1;O\222Brien\n", "O’Brien"},
+        {"ref;note\nSO-1;\x8Akoda \x80 5\n", "Škoda € 5"},
         {utf16(u"\uFEFFref\tnote\r\nSO-1\t成功\r\n"), "成功"},
         {utf16(u"ref\tnote\nSO-1\u00A0\tü\n"), "ü"},
     };
@@ -38,6 +44,18 @@ TEST_F(BulkTest, ReadsFilesAsSpreadsheetsAndBanksSaveThem) {
     }
     EXPECT_EQ(codes(paid("SO-1\nSO-2\n")), "1:happened 2:no-record");
     EXPECT_EQ(codes(paid("SO-1,7,paid\nother,none,paid\nSO-3,8,paid\n")), "1:happened 2:no-record 3:no-record");
+}
+
+TEST_F(BulkTest, ReadsShiftJisOnlyIfItIsNamed) {
+    lose({"SO-1"});
+    const std::pair<std::string, std::string> notes[] = {
+        {"\x90\xAC\x8C\xF7", "成功"}, {"\x8B\xE0\x8A\x7A", "金額"}, {"\x83\x65\x83\x58\x83\x67", "テスト"}};
+    for (const auto& [bytes, note] : notes) {
+        auto request = paid("ref,note\nSO-1," + bytes + "\n", "{{note}}");
+        EXPECT_THAT(codes(request), HasSubstr("encoding is unclear"));
+        request.file->encoding = "SHIFT_JIS";
+        EXPECT_EQ(plan(admin_, request).value().examples.at(0).response.body, note);
+    }
 }
 
 TEST_F(BulkTest, ExplainsFilesThatItCannotUse) {

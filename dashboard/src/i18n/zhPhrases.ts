@@ -131,6 +131,7 @@ export const zhPhrases: [RegExp, string][] = [
   [/^the file is an old \.xls workbook.*/, "这是旧版 .xls 工作簿，或带密码的工作簿"],
   [/^this is a web page .*/, "无论文件名如何，这其实是网页或 XML 文档"],
   [/^open it in a spreadsheet, and save it as .*/, "请用电子表格软件打开，另存为 .xlsx 或 CSV"],
+  [/^the file's encoding is unclear$/, "无法确定文件的编码"],
   [/^the archive has a password$/, "压缩包带有密码"],
   [/^unpack it first$/, "请先解压"],
   [/^the workbook or archive is damaged or incomplete$/, "工作簿或压缩包已损坏或不完整"],

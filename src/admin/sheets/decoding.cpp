@@ -2,8 +2,8 @@
 #include "admin/sheets/decoding.hpp"
 
 #include "base/ascii.hpp"
-#include "base/json_writer.hpp"
 #include "base/input/utf8.hpp"
+#include "base/json_writer.hpp"
 
 // The portable library may need nothing but the system's C library, which has iconv only on Linux.
 #if defined(__linux__) || !defined(NEBIS_PORTABLE)
@@ -46,13 +46,21 @@ bool is_mostly_utf8(std::string_view bytes) {
     return invalid * 10 <= valid;
 }
 
-/// Both bytes of a common Chinese character are above 127, while an accented Latin letter usually stands alone.
-bool is_mostly_chinese(std::string_view bytes) {
-    const auto high = [&](std::size_t i) { return i < bytes.size() && static_cast<unsigned char>(bytes[i]) > 127; };
-    std::size_t pairs = 0, singles = 0;
-    for (std::size_t i = 0; i < bytes.size(); ++i)
-        if (high(i)) ++(high(++i) ? pairs : singles);
-    return pairs > singles;
+/// Tells GB18030 from Windows-1252, and returns nothing for what looks like Shift-JIS. Detectors such as uchardet need
+/// more text than a short statement has: they take a few Chinese titles for Windows-1252, Greek or Russian.
+std::string legacy_encoding(std::string_view bytes) {
+    const auto at = [&](std::size_t i) { return static_cast<unsigned char>(i < bytes.size() ? bytes[i] : 0); };
+    const auto is_letter = [&](std::size_t i) { return i < bytes.size() && base::is_alpha(bytes[i]); };
+    std::size_t chinese = 0, latin = 0, japanese = 0;
+    for (std::size_t i = 0, last_end = 0; i < bytes.size(); ++i) {
+        if (at(i) < 0x80) continue;
+        const bool in_word = (i > last_end && is_letter(i - 1)) || is_letter(i + 2);
+        // Kana and common kanji begin below 0xA0. Small accented letters, which pair up in "Größe", start at 0xDF.
+        if (at(i) > 0x80 && at(i) < 0xA0 && at(i + 1) >= 0x40 && !in_word) ++japanese;
+        ++(at(i + 1) >= 0x80 && !(in_word && at(i) >= 0xDF && at(i + 1) >= 0xDF) ? chinese : latin);
+        last_end = ++i + 1;
+    }
+    return 2 * japanese > chinese + latin ? "" : chinese > latin ? "GB18030" : "WINDOWS-1252";
 }
 
 std::string detect_encoding(std::string_view bytes) {
@@ -61,12 +69,15 @@ std::string detect_encoding(std::string_view bytes) {
     for (std::size_t i = 0; i < bytes.size(); ++i)
         if (bytes[i] == '\0') ++zeros[i % 2];
     if (std::max(zeros[0], zeros[1]) > bytes.size() / 8) return zeros[1] > zeros[0] ? "UTF-16LE" : "UTF-16BE";
-    return is_mostly_utf8(bytes) ? "UTF-8" : is_mostly_chinese(bytes) ? "GB18030" : "WINDOWS-1252";
+    return is_mostly_utf8(bytes) ? "UTF-8" : legacy_encoding(bytes);
 }
+
+constexpr const char* encoding_hint =
+    "name the file's encoding, as in --encoding SHIFT_JIS, or save it as CSV in UTF-8";
 
 Error undecodable(std::string_view before, const std::string& encoding) {
     return bad_input("line " + std::to_string(std::ranges::count(before, '\n') + 1) + " is not " + encoding + " text",
-                     "name the file's encoding, or save it as CSV in UTF-8");
+                     encoding_hint);
 }
 
 Result<std::string> to_utf8(std::string_view bytes, const std::string& encoding) {
@@ -102,13 +113,11 @@ Result<std::string> to_utf8(std::string_view bytes, const std::string& encoding)
 
 Result<DecodedText> decode_text(std::string_view bytes, const std::string& encoding) {
     std::string name = encoding.empty() ? detect_encoding(bytes) : encoding;
+    if (name.empty()) return bad_input("the file's encoding is unclear", encoding_hint);
     auto text = to_utf8(bytes, name);
     if (!text) return std::move(text).error();
-    for (std::string_view rest = *text; !rest.empty();) {
-        const std::size_t length = base::utf8_sequence(rest);
-        if (length == 0 || rest.front() == '\0') return undecodable({text->data(), rest.data()}, name);
-        rest.remove_prefix(length);
-    }
+    if (const std::size_t valid = std::min(base::utf8_prefix(*text), text->find('\0')); valid < text->size())
+        return undecodable({text->data(), valid}, name);
     if (text->starts_with(utf8_mark)) text->erase(0, utf8_mark.size());
     return DecodedText{*std::move(text), std::move(name)};
 }
