@@ -38,7 +38,7 @@ TEST(KeyExpression, a_group_in_a_large_body_is_not_taken_for_empty) {
                        .body = R"({"items":[1,2],"tags":{"a":1},"none":[ ],"id":"abc"})" + std::string(size, ' ')};
     };
     const Request small = padded(0), large = padded(JsonTape::max_unfolded_bytes);
-    for (const char* text : {"#body.items.size()", "length(#body.tags)", "#body.items.isEmpty() ? 'a' : 'b'"}) {
+    for (const char* text : {"#body.items.size()", "length(#body.tags)", "#body.items.isEmpty() ? 'a' : #body.id"}) {
         EXPECT_TRUE(evaluate(text, small)) << text;
         const Error error = error_of(evaluate(text, large));
         EXPECT_EQ(error.code(), "key-invalid");
