@@ -125,9 +125,9 @@ def build_openssl(target: Target, jobs: int) -> Path:
 def build_libzip(target: Target, zlib: Path, jobs: int) -> Path:
     tools, source = toolchain(target), source_folder("libzip")
     options = [*cmake_options(target), *(f"-D{feature}=OFF" for feature in LIBZIP_WITHOUT),
-               f"-DCMAKE_C_COMPILER={tools}/clang", "-DCMAKE_C_FLAGS=-w", "-DCMAKE_POLICY_VERSION_MINIMUM=3.10",
-               f"-DZLIB_INCLUDE_DIR={zlib}/include", f"-DZLIB_LIBRARY={zlib}/lib/libzlib.a",
-               "-DCMAKE_INSTALL_LIBDIR=lib"]
+               f"-DCMAKE_C_COMPILER={tools}/clang", "-DCMAKE_POLICY_VERSION_MINIMUM=3.10", "-DCMAKE_INSTALL_LIBDIR=lib",
+               "-DCMAKE_C_FLAGS=-w -Wno-incompatible-function-pointer-types",  # in its code for files on Windows
+               f"-DZLIB_INCLUDE_DIR={zlib}/include", f"-DZLIB_LIBRARY={zlib}/lib/libzlib.a"]
 
     def build(prefix: Path) -> None:
         with tempfile.TemporaryDirectory() as work:
