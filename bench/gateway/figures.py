@@ -13,6 +13,8 @@ class Quantity(Enum):
     RATE = "req/s"
     COMMITS = "commits"
     STORED = "bytes"
+    START_TIME = "CPU-ms"
+    BYTE_TIME = "ns/byte"
 
 
 @dataclass(frozen=True)
@@ -26,6 +28,9 @@ class Figure:
     count: float | None = None  # a fixed upper bound, only for counts such as bytes
     guarded: bool = False  # bench/run fails if the figure is worse than in the previous release
     aim: float | None = None
+
+    def value_in(self, one_round: dict[str, float]) -> float:
+        return one_round[self.contestant] / (one_round[self.baseline] if self.baseline else 1)
 
 
 FIGURES = [
@@ -44,6 +49,11 @@ FIGURES = [
     Figure("gateway-postgres-rate", "gateway-redis-postgres", quantity=Quantity.RATE),
     Figure("gateway-postgres-commits", "gateway-redis-postgres", quantity=Quantity.COMMITS),
     Figure("gateway-postgres-bytes", "gateway-redis-postgres", quantity=Quantity.STORED),
+    Figure("gateway-start-4-routes", "4-routes", quantity=Quantity.START_TIME),
+    Figure("gateway-start-500-routes", "500-routes", quantity=Quantity.START_TIME),
+    Figure("gateway-start-growth", "late-route", "early-route", Quantity.START_TIME, aim=1.5),
+    Figure("gateway-json-200kb", "json-200kb", quantity=Quantity.BYTE_TIME),
+    Figure("gateway-json-large-to-small", "json-1mb", "json-200kb", Quantity.BYTE_TIME, aim=1.25),
     Figure("haproxy-to-nginx", "haproxy", "nginx"),
     Figure("haproxy-tls-to-nginx", "haproxy-tls", "nginx-tls"),
     Figure("nginx-cpu", "nginx"),

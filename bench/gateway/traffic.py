@@ -32,6 +32,7 @@ class Series:
     server: Server
     prefix: str = field(default_factory=lambda: f"{secrets.token_hex(4)}-{secrets.token_hex(2)}-4000-8000-")
     responses: int = 0
+    body: str = REQUEST_BODY
 
     def template(self) -> str:
         headers = {
@@ -40,11 +41,11 @@ class Series:
             "Accept": "application/json",
             "Authorization": "Bearer " + "b" * 43,
             "Content-Type": "application/json",
-            "Content-Length": len(REQUEST_BODY),
+            "Content-Length": len(self.body),
             "Idempotency-Key": self.prefix + NUMBER,
         }
         lines = [f"POST {self.contestant.path} HTTP/1.1", *(f"{name}: {value}" for name, value in headers.items())]
-        return "\r\n".join([*lines, "", REQUEST_BODY])
+        return "\r\n".join([*lines, "", self.body])
 
     def connect(self, certificate: Path) -> socket.socket:
         connection = socket.create_connection((HOST, self.server.port), PATIENCE_SECONDS)
