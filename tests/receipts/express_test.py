@@ -42,6 +42,15 @@ class Express5(support.Package, support.OnPostgres):
             self.assert_result(500, 0, then=then, throws=500)
             self.assert_result(422, 0, then=then, throws=422)
 
+    def test_a_secret_is_found_in_every_spelling_and_nothing_else_is(self):
+        for name, is_secret in ("_Pass-word_", True), ("-JWT", True), ("passwords", False), ("jxt", False):
+            self.new_attempt()
+            headers = self.headers("run", "POST", self.attempt, "/check/entries") | {
+                "Nebis-Receipt-Secrets": "password,jwt,j.t,(", "Content-Type": "application/octet-stream"}
+            body = json.dumps([{"note": "password"}] * 1000 + [{name: "hidden"}]).encode()
+            self.assertEqual(self.send("POST", f"{support.suite.BASE}run?name={self.name}", headers, body).status, 201)
+            self.assertEqual(self.assert_outcome("committed", 1)["body"] is None, is_secret, name)
+
     def test_the_context_is_restored(self):
         self.assert_result(500, 0, "/lost-context", then="fail")
         self.new_attempt()

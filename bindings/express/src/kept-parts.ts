@@ -12,6 +12,12 @@ const TEXT_MEMBER = /"([\w-]{3,24})"(\s*:\s*)"(?!\**")[^"\\]*(?:\\.[^"\\]*)*"/g;
 /** What the gateway has said about an attempt. */
 export type Run = Pick<Message, "attempt" | "omitted" | "secrets">;
 
+/** One search for the names is much faster than a look at each member, and most responses have no secret. */
+function mayHaveSecret(text: string, secrets: string[]): boolean {
+  const names = secrets.filter((name) => /^[a-z0-9]*$/.test(name)).map((name) => name.replace(/./g, "$&[_-]*"));
+  return new RegExp(`"[_-]*(?:${names.join("|")})"`, "i").test(text);
+}
+
 /** A failure keeps its body with asterisks, because a bare status would tell its retry that it is done. */
 function keptBody(content: Content, secrets: string[]): Buffer | null {
   const isCompressed = headerOf(content, "Content-Encoding") === "gzip";
@@ -23,7 +29,7 @@ function keptBody(content: Content, secrets: string[]): Buffer | null {
   } catch {
     return null;
   }
-  if (!/^\s*[[{]/.test(text)) return content.body;
+  if (!/^\s*[[{]/.test(text) || !mayHaveSecret(text, secrets)) return content.body;
   const masked = text.replace(TEXT_MEMBER, (member, name: string, colon: string) =>
     secrets.includes(name.toLowerCase().replace(/[_-]/g, "")) ? `"${name}"${colon}"***"` : member,
   );

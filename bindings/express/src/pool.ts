@@ -3,7 +3,7 @@
 import type { AsyncLocalStorage } from "node:async_hooks";
 import type { Pool, PoolClient } from "pg";
 import { hasSqlState, ReceiptError } from "./error";
-import { endsTransaction, type Kind, kindsOf } from "./statements";
+import { endsTransaction, type Kind, kindsOf, mayWrite } from "./statements";
 import { IN_FAILED_TRANSACTION, type Transaction } from "./transaction";
 
 /** The code of one request, or of its handler. */
@@ -48,13 +48,15 @@ function query(scope: Scope, [first, ...rest]: unknown[], afterCommit: Method, o
   const values = rest.find((value) => typeof value !== "function");
   const run = async () => {
     if (!isJoined(scope)) return requireCommit(scope).then(() => afterCommit(first, values));
-    if (kindsOf(String(config.text)).some(controlsTransaction)) {
+    const text = String(config.text);
+    const kinds = kindsOf(text, scope.transaction.receipt?.catalog.harmless);
+    if (kinds.some(controlsTransaction)) {
       throw scope.transaction.refuse(
         "This request is already one transaction, so it cannot run BEGIN, COMMIT or ROLLBACK. Use watchReceipts() " +
           "instead of receipts() to keep them. Do not just delete a ROLLBACK: throw an error in its place.",
       );
     }
-    scope.transaction.observe(String(config.text), scope.isHandler());
+    scope.transaction.observe(text, scope.isHandler() && kinds.some(mayWrite));
     return scope.transaction.query(first, values).catch((error: unknown) => {
       if (hasSqlState(error, IN_FAILED_TRANSACTION)) onSkipped?.();
       throw error;

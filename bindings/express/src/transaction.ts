@@ -5,7 +5,6 @@ import { type Catalog, switchRole } from "./catalog";
 import { hasSqlState, ReceiptError } from "./error";
 import type { Run } from "./kept-parts";
 import { type Content, withHeader } from "./response";
-import { kindsOf, mayWrite } from "./statements";
 import { openStatement, signStatement } from "./table";
 import { NO_WRITES } from "./wire";
 
@@ -71,10 +70,10 @@ export class Transaction {
   }
 
   /** Notes what the application's statement means for the receipt. */
-  observe(text: string, isHandlers: boolean): void {
+  observe(text: string, isHandlersWrite: boolean): void {
     if (!this.receipt) return;
     this.mayHaveOtherRole ||= /\b(role|set_config)\b/i.test(text);
-    this.hasWritten ||= isHandlers && kindsOf(text, this.receipt.catalog.harmless).some(mayWrite);
+    this.hasWritten ||= isHandlersWrite;
   }
 
   /** Tells the gateway if the handler has no write to commit. Only then may a status such as 429 free the key. */
