@@ -248,13 +248,18 @@ public final class ArgumentSnapshot {
             }
             case OPTIONAL -> capture(((Optional<?>) value).orElse(null), compared);
             case TREE -> captureInline(FieldJson.JSON.convertValue(value, Object.class), compared);
-            case SET -> new Captured.Unordered(
-                    ((Set<?>) value).stream().map(element -> captureInline(element, compared)).toList());
+            case SET -> captureSet((Set<?>) value, compared);
             case MAP -> captureMap((Map<?, ?>) value, compared);
             case SEQUENCE -> captureSequence(
                     value instanceof Collection<?> all ? all : CollectionUtils.arrayToList(value), compared);
             default -> captureObject(value, compared);
         };
+    }
+
+    private Captured captureSet(Set<?> set, boolean compared) {
+        List<Captured> elements = new ArrayList<>();
+        set.forEach(element -> elements.add(captureInline(element, compared)));
+        return new Captured.Unordered(elements);
     }
 
     private Captured captureMap(Map<?, ?> map, boolean compared) {

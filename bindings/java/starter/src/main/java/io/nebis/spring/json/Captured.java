@@ -7,6 +7,7 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.IntFunction;
 
 /**
  * A value as it was at one moment. It has a text, in which an object's class stands for its fields, and places that
@@ -96,6 +97,13 @@ abstract sealed class Captured {
         return true;
     }
 
+    private static String sortedText(int count, IntFunction<String> textAt) {
+        String[] texts = new String[count];
+        Arrays.setAll(texts, textAt);
+        Arrays.sort(texts);
+        return "[" + String.join(", ", texts) + "]";
+    }
+
     /** Sorts places by name, and makes one of those that share a name. */
     private static Place[] sorted(List<Place> places) {
         places.sort(Comparator.comparing(Place::name));
@@ -164,8 +172,16 @@ abstract sealed class Captured {
         }
     }
 
+    /** A value that leads to other places. */
+    private abstract static sealed class Composite extends Captured {
+        @Override
+        final boolean mayHavePlaces() {
+            return true;
+        }
+    }
+
     /** An object, or the arguments of a call. */
-    static final class Fields extends Captured {
+    static final class Fields extends Composite {
         private final String className;
         private final Place[] places;
 
@@ -186,11 +202,6 @@ abstract sealed class Captured {
         }
 
         @Override
-        boolean mayHavePlaces() {
-            return true;
-        }
-
-        @Override
         boolean isSame(Captured other) {
             if (!(other instanceof Fields fields) || !className.equals(fields.className)
                     || places.length != fields.places.length) {
@@ -208,7 +219,7 @@ abstract sealed class Captured {
     }
 
     /** An array, or a collection that is not a set. */
-    static final class Sequence extends Captured {
+    static final class Sequence extends Composite {
         private final List<Captured> elements;
 
         Sequence(List<Captured> elements) {
@@ -247,11 +258,6 @@ abstract sealed class Captured {
         }
 
         @Override
-        boolean mayHavePlaces() {
-            return true;
-        }
-
-        @Override
         boolean isSame(Captured other) {
             return other instanceof Sequence sequence && areSame(elements, sequence.elements);
         }
@@ -267,7 +273,7 @@ abstract sealed class Captured {
 
         @Override
         String text() {
-            return elements.stream().map(Captured::text).sorted().toList().toString();
+            return sortedText(elements.size(), i -> elements.get(i).text());
         }
 
         @Override
@@ -277,7 +283,7 @@ abstract sealed class Captured {
     }
 
     /** A map. A value's place is named by the hash of its key, which is {@link Inline}. */
-    static final class Mapping extends Captured {
+    static final class Mapping extends Composite {
         private final List<Captured> keys;
         private final List<Captured> values;
 
@@ -288,10 +294,7 @@ abstract sealed class Captured {
 
         @Override
         String text() {
-            String[] entries = new String[keys.size()];
-            Arrays.setAll(entries, i -> keys.get(i).text() + "=" + values.get(i).text());
-            Arrays.sort(entries);
-            return "[" + String.join(", ", entries) + "]";
+            return sortedText(keys.size(), i -> keys.get(i).text() + "=" + values.get(i).text());
         }
 
         @Override
@@ -303,11 +306,6 @@ abstract sealed class Captured {
                 }
             }
             return sorted(places);
-        }
-
-        @Override
-        boolean mayHavePlaces() {
-            return true;
         }
 
         @Override
@@ -346,7 +344,7 @@ abstract sealed class Captured {
     }
 
     /** The values under one path, as those of the keys 1 and 1L. Of their fields with one name, the last counts. */
-    private static final class Overlay extends Captured {
+    private static final class Overlay extends Composite {
         private final Captured last;
         private final List<Place> all;
 
@@ -371,11 +369,6 @@ abstract sealed class Captured {
             List<Place> places = new ArrayList<>();
             all.forEach(place -> places.addAll(Arrays.asList(place.content.places())));
             return sorted(places);
-        }
-
-        @Override
-        boolean mayHavePlaces() {
-            return true;
         }
 
         @Override
