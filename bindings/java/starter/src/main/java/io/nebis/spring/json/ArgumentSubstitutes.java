@@ -2,6 +2,7 @@
 package io.nebis.spring.json;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.JsonSerializer;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -185,13 +186,27 @@ public final class ArgumentSubstitutes {
     }
 
     /** The order of a hash set differs between JVMs. */
-    private static List<JsonNode> sorted(Set<?> set, ObjectMapper mapper) throws IOException {
-        List<Map.Entry<String, JsonNode>> elements = new ArrayList<>();
+    private static List<Object> sorted(Set<?> set, ObjectMapper mapper) throws IOException {
+        List<Map.Entry<String, Object>> elements = new ArrayList<>(set.size());
         for (Object element : set) {
-            JsonNode tree = mapper.valueToTree(element);
-            elements.add(Map.entry(mapper.writeValueAsString(tree), tree));
+            elements.add(withJsonText(element, mapper));
         }
-        return elements.stream().sorted(Map.Entry.comparingByKey()).map(Map.Entry::getValue).toList();
+        elements.sort(Map.Entry.comparingByKey());
+        List<Object> sorted = new ArrayList<>(elements.size());
+        elements.forEach(element -> sorted.add(element.getValue()));
+        return sorted;
+    }
+
+    /** The commonest elements need no tree, which would take most of the time. */
+    private static Map.Entry<String, Object> withJsonText(Object element, ObjectMapper mapper) throws IOException {
+        if (element instanceof String text) {
+            return Map.entry('"' + new String(JsonStringEncoder.getInstance().quoteAsString(text)) + '"', text);
+        }
+        if (element instanceof Integer || element instanceof Long) {
+            return Map.entry(element.toString(), element);
+        }
+        JsonNode tree = mapper.valueToTree(element);
+        return Map.entry(mapper.writeValueAsString(tree), tree);
     }
 
     private static Map<String, Object> parts(Method[] getters, Object value) throws IOException {

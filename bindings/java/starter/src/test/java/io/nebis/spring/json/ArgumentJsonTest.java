@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.json;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -63,6 +64,14 @@ class ArgumentJsonTest {
         assertThat(digest(cart()))
                 .isEqualTo("8026c20e95e12024e7e8b2904b631b6cda8d10d3cc6b61d562651713ba259eaf");
         assertThat(ArgumentSubstitutes.hashChanged(Cart.class)).isFalse();
+    }
+
+    @Test
+    void aSetIsInTheOrderOfItsElementsAsJson() throws IOException {
+        Set<Object> mixed = Set.of("a", "a b", "a\"", "a#", "\n", "\u001f", "é", 10, 9L, -1, true);
+        assertThat(JSON.write(new String[] {"set"}, new boolean[] {true}, new Object[] {mixed})).asString(UTF_8)
+                .isEqualTo("""
+                        {"set":["\\n","\\u001F","a b","a","a#","a\\"","é",-1,10,9,true]}""");
     }
 
     @Test
