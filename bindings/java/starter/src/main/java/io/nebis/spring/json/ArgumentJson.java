@@ -165,7 +165,7 @@ public final class ArgumentJson {
                     return MessageDigests.serializer(isLite);
                 }
                 if (messageForm == MessageForm.FIELDS && !isLite) {
-                    return ArgumentSubstitutes.serializer(ProtobufFields::of);
+                    return ProtobufFields.serializer();
                 }
                 if (messageForm == MessageForm.BYTES && byMessageDigests == null) {
                     byMessageFields = new ArgumentJson(MessageForm.FIELDS);

@@ -16,7 +16,7 @@ public record Noise(List<JsonPointer> pointers) {
 
     /** Returns whether this whole place is noise. */
     boolean coversAll() {
-        return pointers.stream().anyMatch(JsonPointer::matches);
+        return !pointers.isEmpty() && pointers.stream().anyMatch(JsonPointer::matches);
     }
 
     /** Goes to a member or an element. */
@@ -24,6 +24,10 @@ public record Noise(List<JsonPointer> pointers) {
         return pointers.isEmpty() || coversAll() ? this : new Noise(pointers.stream()
                 .filter(pointer -> pointer.matchesProperty("*") || pointer.matchesProperty(name))
                 .map(JsonPointer::tail).toList());
+    }
+
+    Noise in(int index) {
+        return pointers.isEmpty() ? this : in(Integer.toString(index));
     }
 
     /** Goes to a field of a protobuf message, in which the default noise has another spelling. */

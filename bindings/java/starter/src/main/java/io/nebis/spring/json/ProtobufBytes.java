@@ -6,9 +6,12 @@ import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
+import com.google.protobuf.UnknownFieldSet;
 import com.google.protobuf.WireFormat;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -25,6 +28,10 @@ final class ProtobufBytes {
     private final ProtobufFields types;
     private final BiConsumer<Object, Noise> onMessage;
     private boolean hasValue;
+
+    private interface Content {
+        void writeTo(CodedOutputStream out) throws IOException;
+    }
 
     private ProtobufBytes(Message root, BiConsumer<Object, Noise> onMessage) {
         types = new ProtobufFields(root.getDescriptorForType().getFile());
@@ -45,47 +52,57 @@ final class ProtobufBytes {
 
     private byte[] encode(Message message, Noise noise, int anyDepth) throws IOException {
         onMessage.accept(message, noise);
-        Map<Integer, ByteString> byNumber = new TreeMap<>();
+        Deque<Map.Entry<Integer, UnknownFieldSet.Field>> unknown = new ArrayDeque<>(
+                noise.in("@unknown").coversAll() ? List.of() : message.getUnknownFields().asMap().entrySet());
+        hasValue |= !unknown.isEmpty();
         Message content = types.contentOf(message, anyDepth);
-        for (Map.Entry<FieldDescriptor, Object> entry : message.getAllFields().entrySet()) {
-            FieldDescriptor field = entry.getKey();
-            Noise inside = noise.inField(ProtobufFields.nameOf(field));
-            if (inside.coversAll()) {
-                continue;
-            }
-            Object value = entry.getValue();
-            if (content != null && field.getNumber() == ANY_VALUE) {
-                value = ByteString.copyFrom(encode(content, inside, anyDepth + 1));
-            }
-            byNumber.put(field.getNumber(), encodeField(field, value, inside, anyDepth));
-        }
-        if (!noise.in("@unknown").coversAll()) {
-            hasValue |= !message.getUnknownFields().asMap().isEmpty();
-            message.getUnknownFields().asMap().forEach((number, field) ->
-                    byNumber.merge(number, field.toByteString(number), ByteString::concat));
-        }
-        return ByteString.copyFrom(byNumber.values()).toByteArray();
-    }
-
-    private ByteString encodeField(FieldDescriptor field, Object value, Noise noise, int anyDepth) throws IOException {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        CodedOutputStream out = CodedOutputStream.newInstance(bytes, 64);
-        if (field.isMapField()) {
-            writeMap(out, field, (List<?>) value, noise, anyDepth);
-        } else if (field.isRepeated()) {
-            List<?> elements = (List<?>) value;
-            for (int i = 0; i < elements.size(); i++) {
-                Noise inside = noise.in(Integer.toString(i));
+        return bytesOf(out -> {
+            for (Map.Entry<FieldDescriptor, Object> entry : message.getAllFields().entrySet()) {
+                FieldDescriptor field = entry.getKey();
+                writeUnknown(out, unknown, field.getNumber());
+                Noise inside = noise.inField(ProtobufFields.nameOf(field));
                 if (!inside.coversAll()) {
-                    write(out, field, elements.get(i), inside, anyDepth);
+                    writeField(out, field, content == null || field.getNumber() != ANY_VALUE ? entry.getValue()
+                            : ByteString.copyFrom(encode(content, inside, anyDepth + 1)), inside, anyDepth);
                 }
             }
+            writeUnknown(out, unknown, Integer.MAX_VALUE);
+        });
+    }
+
+    /** Writes and removes the fields below a number. */
+    private static void writeUnknown(CodedOutputStream out, Deque<Map.Entry<Integer, UnknownFieldSet.Field>> sorted,
+                                     int end) throws IOException {
+        while (!sorted.isEmpty() && sorted.getFirst().getKey() < end) {
+            Map.Entry<Integer, UnknownFieldSet.Field> field = sorted.removeFirst();
+            field.getValue().writeTo(field.getKey(), out);
+        }
+    }
+
+    private void writeField(CodedOutputStream out, FieldDescriptor field, Object value, Noise noise, int anyDepth)
+            throws IOException {
+        if (field.isMapField()) {
+            writeMap(out, field, (List<?>) value, noise, anyDepth);
+        } else if (field.isPacked()) {
+            byte[] elements = bytesOf(packed -> writeElements(packed, field, (List<?>) value, noise, anyDepth));
+            if (elements.length > 0) {
+                out.writeByteArray(field.getNumber(), elements);
+            }
+        } else if (field.isRepeated()) {
+            writeElements(out, field, (List<?>) value, noise, anyDepth);
         } else {
             write(out, field, value, noise, anyDepth);
         }
-        out.flush();
-        return !field.isPacked() || bytes.size() == 0 ? ByteString.copyFrom(bytes.toByteArray())
-                : delimited(field, bytes.toByteArray());
+    }
+
+    private void writeElements(CodedOutputStream out, FieldDescriptor field, List<?> elements, Noise noise,
+                               int anyDepth) throws IOException {
+        for (int i = 0; i < elements.size(); i++) {
+            Noise inside = noise.in(i);
+            if (!inside.coversAll()) {
+                write(out, field, elements.get(i), inside, anyDepth);
+            }
+        }
     }
 
     private void writeMap(CodedOutputStream out, FieldDescriptor field, List<?> entries, Noise noise, int anyDepth)
@@ -97,8 +114,10 @@ final class ProtobufBytes {
         for (Map.Entry<Object, Object> entry : sorted.entrySet()) {
             Noise inside = noise.in(entry.getKey().toString());
             if (!inside.coversAll()) {
-                out.writeBytes(field.getNumber(), encodeField(key, entry.getKey(), Noise.NONE, anyDepth)
-                        .concat(encodeField(value, entry.getValue(), inside, anyDepth)));
+                out.writeByteArray(field.getNumber(), bytesOf(pair -> {
+                    write(pair, key, entry.getKey(), Noise.NONE, anyDepth);
+                    write(pair, value, entry.getValue(), inside, anyDepth);
+                }));
             }
         }
     }
@@ -132,9 +151,11 @@ final class ProtobufBytes {
         }
     }
 
-    private static ByteString delimited(FieldDescriptor field, byte[] content) throws IOException {
-        byte[] bytes = new byte[CodedOutputStream.computeByteArraySize(field.getNumber(), content)];
-        CodedOutputStream.newInstance(bytes).writeByteArray(field.getNumber(), content);
-        return ByteString.copyFrom(bytes);
+    private static byte[] bytesOf(Content content) throws IOException {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        CodedOutputStream out = CodedOutputStream.newInstance(bytes, 64);
+        content.writeTo(out);
+        out.flush();
+        return bytes.toByteArray();
     }
 }

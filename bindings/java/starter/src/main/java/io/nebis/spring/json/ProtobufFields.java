@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.json;
 
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.databind.JsonSerializer;
+import com.fasterxml.jackson.databind.SerializerProvider;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
@@ -9,11 +12,14 @@ import com.google.protobuf.Descriptors.FileDescriptor;
 import com.google.protobuf.DynamicMessage;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
+import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashSet;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -26,6 +32,8 @@ import java.util.TreeMap;
 final class ProtobufFields {
     /** Each level of Any copies its content, so deeper ones are compared by their bytes. */
     private static final int MAX_ANY_DEPTH = 8;
+    private static final int FRACTION_DIGITS = 13;
+    private static final Comparator<FieldDescriptor> BY_NAME = Comparator.comparing(ProtobufFields::nameOf);
 
     /** An Any is unpacked if this file or one of its imports has the type. */
     private final FileDescriptor file;
@@ -34,9 +42,14 @@ final class ProtobufFields {
         this.file = file;
     }
 
-    static Object of(Object value) {
-        Message message = (Message) value;
-        return new ProtobufFields(message.getDescriptorForType().getFile()).fieldsOf(message, 0);
+    static JsonSerializer<Object> serializer() {
+        return new JsonSerializer<>() {
+            @Override
+            public void serialize(Object value, JsonGenerator out, SerializerProvider provider) throws IOException {
+                Message message = (Message) value;
+                new ProtobufFields(message.getDescriptorForType().getFile()).writeFields(out, message, 0);
+            }
+        };
     }
 
     static String nameOf(FieldDescriptor field) {
@@ -49,48 +62,91 @@ final class ProtobufFields {
         return isAny && anyDepth < MAX_ANY_DEPTH ? unpack(message) : null;
     }
 
-    private Map<String, Object> fieldsOf(Message message, int anyDepth) {
-        Map<String, Object> fields = new TreeMap<>();
+    /** Members are in the order of their names, and {@code @} precedes the first character of every field's. */
+    private void writeFields(JsonGenerator out, Message message, int anyDepth) throws IOException {
+        out.writeStartObject();
         Message content = contentOf(message, anyDepth);
         if (content != null) {
-            fields.put("@type", content.getDescriptorForType().getFullName());
-            fields.put("value", fieldsOf(content, anyDepth + 1));
-            return fields;
+            out.writeStringField("@type", content.getDescriptorForType().getFullName());
+            out.writeFieldName("value");
+            writeFields(out, content, anyDepth + 1);
+        } else {
+            if (!message.getUnknownFields().asMap().isEmpty()) {
+                out.writeStringField("@unknown", text(message.getUnknownFields().toByteString()));
+            }
+            List<Map.Entry<FieldDescriptor, Object>> fields = new ArrayList<>(message.getAllFields().entrySet());
+            fields.sort(Map.Entry.comparingByKey(BY_NAME));
+            for (Map.Entry<FieldDescriptor, Object> field : fields) {
+                writeField(out, field.getKey(), field.getValue(), anyDepth);
+            }
         }
-        message.getAllFields().forEach((field, value) -> fields.put(nameOf(field),
-                field.isMapField() ? entriesOf((List<?>) value, anyDepth) : field.isRepeated()
-                        ? ((List<?>) value).stream().map(element -> valueOf(field, element, anyDepth)).toList()
-                        : valueOf(field, value, anyDepth)));
-        if (!message.getUnknownFields().asMap().isEmpty()) {
-            fields.put("@unknown", text(message.getUnknownFields().toByteString()));
-        }
-        return fields;
+        out.writeEndObject();
     }
 
-    private Map<String, Object> entriesOf(List<?> entries, int anyDepth) {
+    private void writeField(JsonGenerator out, FieldDescriptor field, Object value, int anyDepth) throws IOException {
+        out.writeFieldName(nameOf(field));
+        if (field.isMapField()) {
+            writeEntries(out, field.getMessageType(), (List<?>) value, anyDepth);
+        } else if (field.isRepeated()) {
+            out.writeStartArray();
+            for (Object element : (List<?>) value) {
+                writeValue(out, field, element, anyDepth);
+            }
+            out.writeEndArray();
+        } else {
+            writeValue(out, field, value, anyDepth);
+        }
+    }
+
+    private void writeEntries(JsonGenerator out, Descriptor type, List<?> entries, int anyDepth) throws IOException {
+        FieldDescriptor key = type.findFieldByNumber(1);
+        FieldDescriptor value = type.findFieldByNumber(2);
         Map<String, Object> sorted = new TreeMap<>();
         for (Object element : entries) {
             Message entry = (Message) element;
-            FieldDescriptor key = entry.getDescriptorForType().findFieldByNumber(1);
-            FieldDescriptor value = entry.getDescriptorForType().findFieldByNumber(2);
-            sorted.put(valueOf(key, entry.getField(key), anyDepth).toString(),
-                    valueOf(value, entry.getField(value), anyDepth));
+            sorted.put(jsonValueOf(key, entry.getField(key)).toString(), entry.getField(value));
         }
-        return sorted;
+        out.writeStartObject();
+        for (Map.Entry<String, Object> entry : sorted.entrySet()) {
+            out.writeFieldName(entry.getKey());
+            writeValue(out, value, entry.getValue(), anyDepth);
+        }
+        out.writeEndObject();
+    }
+
+    private void writeValue(JsonGenerator out, FieldDescriptor field, Object value, int anyDepth) throws IOException {
+        switch (jsonValueOf(field, value)) {
+            case String text -> out.writeString(text);
+            case Integer number -> out.writeNumber(number);
+            case Long number -> out.writeNumber(number);
+            case Boolean flag -> out.writeBoolean(flag);
+            default -> writeFields(out, (Message) value, anyDepth);
+        }
     }
 
     /** A long is text, so that no reader of the JSON rounds it. So is a real number, whose zero has a sign. */
-    private Object valueOf(FieldDescriptor field, Object value, int anyDepth) {
+    private static Object jsonValueOf(FieldDescriptor field, Object value) {
         return switch (field.getType()) {
-            case MESSAGE, GROUP -> fieldsOf((Message) value, anyDepth);
             case BYTES -> text((ByteString) value);
             case ENUM -> value instanceof EnumValueDescriptor constant ? constant.getNumber() : value;
             case UINT32, FIXED32 -> Integer.toUnsignedLong((Integer) value);
             case UINT64, FIXED64 -> Long.toUnsignedString((Long) value);
             case INT64, SINT64, SFIXED64 -> value.toString();
-            case FLOAT, DOUBLE -> Double.toHexString(((Number) value).doubleValue());
+            case FLOAT, DOUBLE -> hexText(((Number) value).doubleValue());
             default -> value;
         };
+    }
+
+    /** Like {@link Double#toHexString}, which compiles a regular expression for each number. */
+    static String hexText(double number) {
+        int exponent = Math.getExponent(number);
+        if (exponent < Double.MIN_EXPONENT || exponent > Double.MAX_EXPONENT) {
+            return Double.toHexString(number);
+        }
+        long bits = Double.doubleToRawLongBits(number);
+        int digits = Math.max(1, FRACTION_DIGITS - Long.numberOfTrailingZeros(bits) / 4);
+        String fraction = HexFormat.of().toHexDigits(bits, FRACTION_DIGITS).substring(0, digits);
+        return (number < 0 ? "-0x1." : "0x1.") + fraction + "p" + exponent;
     }
 
     /** Returns null if the content cannot be read. */
