@@ -6,6 +6,9 @@ server:
 spring:
   main:
     banner-mode: "off"
+  servlet.multipart:
+    max-file-size: 16MB
+    max-request-size: 16MB
   datasource:
     username: app
     password: app-secret

@@ -45,43 +45,61 @@ public class Benchmark {
         Report report = new Report();
         for (Database database : options.databases()) {
             System.err.println(database.label());
-            // The guards also run on the previous release, which refuses a step in a transaction.
-            boolean pays = Payments.CONTESTANTS.stream().anyMatch(options::includes);
-            try (ConfigurableApplicationContext context = pays
-                            ? start(database, options, "nebis.connections=native", WITH_PAYMENTS)
-                            : start(database, options, "nebis.connections=native");
-                    ConfigurableApplicationContext bridged = start(database, options, "nebis.connections=application");
-                    ConfigurableApplicationContext locked = start(database, options, "nebis.connections=native",
-                            "nebis.idempotent.lock.skip-atomic=false");
-                    ConfigurableApplicationContext virtual = start(database, options, "nebis.connections=native",
-                            "spring.threads.virtual.enabled=true")) {
-                JdbcTemplate jdbc = context.getBean(JdbcTemplate.class);
-                database.schema().forEach(jdbc::execute);
-                Orders orders = context.getBean(Orders.class);
-                Payments payments = pays ? context.getBean(Payments.class) : null;
-                Contest contest = new Contest(orders, bridged.getBean(Orders.class), payments, portOf(context),
-                        portOf(virtual), portOf(locked), jdbc);
-                SingleCaller caller = new SingleCaller(contest, jdbc, options);
-                // Bytes are counted first, while the tables have no free space. Times are taken last, on compiled code.
-                if (options.includes(SingleCaller.NAME) && database == Database.POSTGRES) {
-                    SingleCaller.Usage own = caller.usage(orders::unprotected);
-                    report.addUsage(database, caller.usage(orders::starter).minus(own),
-                            caller.usage(orders::byHand).minus(own));
-                }
-                if (pays && database == Database.POSTGRES) {
-                    report.addCommits(database, Payments.EXTERNAL, caller.usage(payments::external));
-                    report.addCommits(database, Payments.STEP, caller.usage(payments::withStep));
-                }
-                report.add(database, contest.run(options));
-                if (options.includes(SingleCaller.NAME)) {
-                    report.addTimes(database, caller.addedMillis(orders), measureRemote(database, options, caller));
-                }
-                contest.audit();
+            if (!options.contestants().equals(List.of(LargeInputs.NAME))) {
+                measureOrders(database, options, report);
+            }
+            if (options.includes(LargeInputs.NAME) && database == Database.POSTGRES) {
+                measureLargeInputs(database, options, report);
             }
         }
         report.compareDatabases();
         if (options.json() != null) {
             report.save(new File(options.json()), options.quick());
+        }
+    }
+
+    private static void measureOrders(Database database, Options options, Report report)
+            throws IOException, InterruptedException, ExecutionException {
+        // The guards also run on the previous release, which refuses a step in a transaction.
+        boolean pays = Payments.CONTESTANTS.stream().anyMatch(options::includes);
+        try (ConfigurableApplicationContext context = pays
+                        ? start(database, options, "nebis.connections=native", WITH_PAYMENTS)
+                        : start(database, options, "nebis.connections=native");
+                ConfigurableApplicationContext bridged = start(database, options, "nebis.connections=application");
+                ConfigurableApplicationContext locked = start(database, options, "nebis.connections=native",
+                        "nebis.idempotent.lock.skip-atomic=false");
+                ConfigurableApplicationContext virtual = start(database, options, "nebis.connections=native",
+                        "spring.threads.virtual.enabled=true")) {
+            JdbcTemplate jdbc = context.getBean(JdbcTemplate.class);
+            database.schema().forEach(jdbc::execute);
+            Orders orders = context.getBean(Orders.class);
+            Payments payments = pays ? context.getBean(Payments.class) : null;
+            Contest contest = new Contest(orders, bridged.getBean(Orders.class), payments, portOf(context),
+                    portOf(virtual), portOf(locked), jdbc);
+            SingleCaller caller = new SingleCaller(contest, jdbc, options);
+            // Bytes are counted first, while the tables have no free space. Times are taken last, on compiled code.
+            if (options.includes(SingleCaller.NAME) && database == Database.POSTGRES) {
+                SingleCaller.Usage own = caller.usage(orders::unprotected);
+                report.addUsage(database, caller.usage(orders::starter).minus(own),
+                        caller.usage(orders::byHand).minus(own));
+            }
+            if (pays && database == Database.POSTGRES) {
+                report.addCommits(database, Payments.EXTERNAL, caller.usage(payments::external));
+                report.addCommits(database, Payments.STEP, caller.usage(payments::withStep));
+            }
+            report.add(database, contest.run(options));
+            if (options.includes(SingleCaller.NAME)) {
+                report.addTimes(database, caller.addedMillis(orders), measureRemote(database, options, caller));
+            }
+            contest.audit();
+        }
+    }
+
+    private static void measureLargeInputs(Database database, Options options, Report report)
+            throws IOException, InterruptedException, ExecutionException {
+        try (ConfigurableApplicationContext context = start(database, options, "nebis.connections=native",
+                "spring.main.sources=" + Shipments.class.getName())) {
+            LargeInputs.measure(context.getBean(Shipments.class), portOf(context), options).forEach(report::addCost);
         }
     }
 

@@ -74,14 +74,21 @@ final class Contest {
     /** Returns each contestant's turns, one for each round. */
     Map<String, List<Load.Turn>> run(Options options) throws InterruptedException, ExecutionException {
         Map<String, Runnable> contestants = contestants();
-        List<String> known = Stream.concat(contestants.keySet().stream(), Stream.of(SingleCaller.NAME)).toList();
+        List<String> known =
+                Stream.concat(contestants.keySet().stream(), Stream.of(SingleCaller.NAME, LargeInputs.NAME)).toList();
         if (!known.containsAll(options.contestants())) {
             throw new IllegalArgumentException("--contestants takes some of " + known);
         }
-        List<String> order = new ArrayList<>(contestants.keySet().stream().filter(options::includes).toList());
+        contestants.keySet().removeIf(name -> !options.includes(name));
+        return alternate(contestants, Load.THREADS, options);
+    }
+
+    static Map<String, List<Load.Turn>> alternate(Map<String, Runnable> contestants, int callers, Options options)
+            throws InterruptedException, ExecutionException {
+        List<String> order = new ArrayList<>(contestants.keySet());
         Duration turn = Duration.ofMillis(options.quick() ? 200 : 800);
         Map<String, List<Load.Turn>> turns = new LinkedHashMap<>();
-        try (Load load = new Load()) {
+        try (Load load = new Load(callers)) {
             Jit.warmUp(load, order.stream().map(contestants::get).toList(), turn,
                     options.quick() ? Duration.ZERO : MAX_WARM_UP_EACH.multipliedBy(order.size()));
             for (int round = 1; round <= options.rounds(); round++) {

@@ -12,7 +12,7 @@ import java.net.HttpURLConnection;
 import java.net.URI;
 import java.util.function.Function;
 
-/** Sends orders to one path of an {@link OrderController}. It blocks, and the JDK keeps its connections open. */
+/** Sends orders to one path of a controller. It blocks, and the JDK keeps its connections open. */
 final class HttpOrders implements Function<Order, Receipt> {
     private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -30,16 +30,25 @@ final class HttpOrders implements Function<Order, Receipt> {
     @Override
     public Receipt apply(Order order) {
         try {
+            return JSON.readValue(post(order.number(), "application/json", JSON.writeValueAsBytes(order)),
+                    Receipt.class);
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
+        }
+    }
+
+    byte[] post(String key, String contentType, byte[] content) {
+        try {
             HttpURLConnection connection = (HttpURLConnection) address.toURL().openConnection();
             connection.setDoOutput(true);
-            connection.setRequestProperty("Content-Type", "application/json");
+            connection.setRequestProperty("Content-Type", contentType);
             connection.setRequestProperty("Accept", "application/json");
-            connection.setRequestProperty("Idempotency-Key", order.number());
+            connection.setRequestProperty("Idempotency-Key", key);
             try (OutputStream body = connection.getOutputStream()) {
-                body.write(JSON.writeValueAsBytes(order));
+                body.write(content);
             }
             try (InputStream body = connection.getInputStream()) {
-                return JSON.readValue(body.readAllBytes(), Receipt.class);
+                return body.readAllBytes();
             }
         } catch (IOException failure) {
             throw new UncheckedIOException(failure);

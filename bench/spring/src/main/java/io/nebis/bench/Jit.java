@@ -1,12 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.bench;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.lang.management.ManagementFactory;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
+import java.util.stream.Stream;
 import javax.management.JMException;
 import javax.management.ObjectName;
 
@@ -50,6 +55,24 @@ final class Jit {
 
     static Duration compileTime() {
         return Duration.ofMillis(ManagementFactory.getCompilationMXBean().getTotalCompilationTime());
+    }
+
+    /** Needs Linux, and -XX:-UseDynamicNumberOfCompilerThreads, so that none of these threads ends. */
+    static Duration cpuTime() {
+        try (Stream<Path> threads = Files.list(Path.of("/proc/self/task"))) {
+            return Duration.ofNanos(threads.mapToLong(Jit::compilerNanos).sum());
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
+        }
+    }
+
+    private static long compilerNanos(Path thread) {
+        try {
+            return Files.readString(thread.resolve("comm")).contains("CompilerThre")
+                    ? Long.parseLong(Files.readString(thread.resolve("schedstat")).split(" ")[0]) : 0;
+        } catch (IOException ended) {
+            return 0;
+        }
     }
 
     /** Like `jcmd Compiler.queue`, which lists each running or queued compilation as Class::method. */

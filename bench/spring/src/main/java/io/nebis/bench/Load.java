@@ -14,11 +14,17 @@ import java.util.concurrent.Future;
 final class Load implements AutoCloseable {
     static final int THREADS = 64;
 
-    /** The CPU time is that of the whole JVM, without the servers. */
+    /** The CPU time is that of the whole JVM, without its JIT compiler and the servers. */
     record Turn(long requests, double perSecond, double cpuMicrosPerRequest) {
     }
 
-    private final ExecutorService threads = Executors.newFixedThreadPool(THREADS);
+    private final int callers;
+    private final ExecutorService threads;
+
+    Load(int callers) {
+        this.callers = callers;
+        threads = Executors.newFixedThreadPool(callers);
+    }
 
     /** Sends requests for the given time. The first request that fails ends the benchmark. */
     Turn run(Runnable request, Duration time) throws InterruptedException, ExecutionException {
@@ -32,7 +38,7 @@ final class Load implements AutoCloseable {
             } while (System.nanoTime() - start < time.toNanos());
             return sent;
         };
-        List<Future<Long>> clients = threads.invokeAll(Collections.nCopies(THREADS, client));
+        List<Future<Long>> clients = threads.invokeAll(Collections.nCopies(callers, client));
         double seconds = (System.nanoTime() - start) / 1e9;
         long requests = 0;
         for (Future<Long> one : clients) {
@@ -42,7 +48,7 @@ final class Load implements AutoCloseable {
     }
 
     private static Duration cpuTime() {
-        return ProcessHandle.current().info().totalCpuDuration().orElseThrow();
+        return ProcessHandle.current().info().totalCpuDuration().orElseThrow().minus(Jit.cpuTime());
     }
 
     @Override

@@ -90,6 +90,13 @@ final class Report {
                 database == Database.POSTGRES ? 0.4 : 0.5, false);
     }
 
+    void addCost(LargeInputs.Cost cost) {
+        String name = "spring-" + cost.name();
+        addMedian(name + "-added", "ms", cost.addedMillis());
+        addMedian(name + "-floor", "ms", cost.floorMillis());
+        addAim(name + "-to-floor", divide(cost.addedMillis(), cost.floorMillis()), Sense.AT_MOST, cost.aim(), false);
+    }
+
     void save(File file, boolean quick) throws IOException {
         Map<String, Object> machine = Map.of("cores", Runtime.getRuntime().availableProcessors(),
                 "java", Runtime.version().toString());
