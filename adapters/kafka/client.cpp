@@ -180,7 +180,7 @@ Error Client::error(const std::string& doing, rd_kafka_resp_err_t code, const ch
         }
         case RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED:
         case RD_KAFKA_RESP_ERR_GROUP_AUTHORIZATION_FAILED:
-            return make(ErrorKind::misconfigured, "grant the rights that docs/guide/messaging.md lists");
+            return make(ErrorKind::misconfigured, "grant the rights that docs/messages.md lists");
         case RD_KAFKA_RESP_ERR_POLICY_VIOLATION:
         case RD_KAFKA_RESP_ERR_INVALID_CONFIG:
             return make(ErrorKind::misconfigured, "create the topic yourself, with settings that the cluster allows")

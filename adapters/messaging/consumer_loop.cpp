@@ -70,7 +70,7 @@ public:
                  .message = "a message is parked before the broker's delivery limit drops it",
                  .key_hash = record_id_of(current_trace_id(consumer_.processor, delivery.message)),
                  .detail = delivery.message.position,
-                 .hint = "find out why consumers restart or time out, and resend it; see docs/guide/messaging.md"});
+                 .hint = "find out why consumers restart or time out, and resend it; see docs/messages.md"});
         }
         arrived_.push_back(std::move(delivery));
     }

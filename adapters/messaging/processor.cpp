@@ -426,7 +426,7 @@ void count_decision(const Processor::State& state, const Message& message, const
                            .outcome = decision.reason,
                            .key_hash = record_id,
                            .detail = message.position,
-                           .hint = "`nebis parked list` says more; see docs/guide/messaging.md"};
+                           .hint = "`nebis parked list` says more; see docs/messages.md"};
     if (state.log_limit.admit(event)) telemetry::log_of(state.engine).log.write(event);
 }
 

@@ -64,7 +64,7 @@ std::string hint_for(int code) {
     switch (code) {
         case 40011: return "raise Subscription::invisibility";
         case 40100: return "check user and password";
-        case 40300: return "check user and password, and the rights that docs/guide/messaging.md lists";
+        case 40300: return "check user and password, and the rights that docs/messages.md lists";
         case 40402: return "create the topic with `mqadmin updateTopic`";
         case 40403: return "create the group with `mqadmin updateSubGroup`";
         default: return {};

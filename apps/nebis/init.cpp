@@ -53,7 +53,7 @@ std::string receipts_route(const InitFlags& flags) {
     const std::string indent = paths.empty() ? "        # " : "        ";
     std::string text =
         "        # Receipts settle failures without an operator. The service needs a middleware with the same\n"
-        "        # secret, and a declaration for each of these paths: docs/guide/receipts.md\n";
+        "        # secret, and a declaration for each of these paths: docs/gateway/receipts.md\n";
     text += indent + "with-receipts:\n";
     text += indent + "  paths: [" + (paths.empty() ? "/orders" : paths) + "]\n";
     for (const char* line : {"caller: users", "key-required: false", receipts.c_str()})

@@ -1,4 +1,4 @@
-# Alert rules for Nebis. Add this file to `rule_files`; docs/operate/monitor.md#alerts explains how to adapt it.
+# Alert rules for Nebis. Add this file to `rule_files`; docs/operate/deploy.md#alerts explains how to adapt it.
 # Each `job` is taken to be one fleet. The thresholds are starting points.
 groups:
   - name: nebis-duplicates

@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-/// The messages of docs/reference/receipt-protocol.md, without I/O.
+/// The messages of bindings/PROTOCOL.md, without I/O.
 namespace nebis::gateway::receipt {
 
 inline constexpr const char* all_paths = "/_nebis/receipts/**";

@@ -87,7 +87,7 @@ private:
                             "no webhooks, set `keep-statuses: [500]`");
         if (route.has_caller("public"))
             warn(key, "this looks like a webhook route without `webhook`: a forged request could claim an event id",
-                 "set webhook.provider and webhook.secret; see docs/guide/webhooks.md");
+                 "set webhook.provider and webhook.secret; see docs/gateway/webhooks.md");
     }
 
     bool looks_like_webhook(const Route& route) const {

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-/// Finishes or undoes the requests with steps whose clients do not retry. See docs/guide/steps.md.
+/// Finishes or undoes the requests with steps whose clients do not retry. See docs/steps.md.
 namespace nebis {
 
 namespace runtime {

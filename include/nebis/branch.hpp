@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-/// The participant's side of a TCC transaction or a saga, for any coordinator. See docs/guide/coordinators.md.
+/// The participant's side of a TCC transaction or a saga, for any coordinator. See docs/coordinators.md.
 namespace nebis {
 
 /// A saga's action is its `try_`, and its compensation is its `cancel`.

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-/// Copies a service's records to another store. This is what `nebis copy` runs; see docs/operate/backup.md.
+/// Copies a service's records to another store. This is what `nebis copy` runs; see docs/operate/data.md.
 namespace nebis {
 
 /// An *extra* record is one in the target that the source lacks or would overwrite: it was purged from the source after

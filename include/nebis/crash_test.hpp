@@ -12,7 +12,7 @@
 #include <vector>
 
 /// Interrupts a request at each point that the engine sees, retries it, and counts its effects. It works with any test
-/// framework. See docs/guide/testing.md.
+/// framework. See docs/cpp/guide.md.
 ///
 ///     nebis::CrashTest(engine, [&](const std::string& key) { pay(key); })
 ///         .effect("charges", [&] { return bank.charges(); })

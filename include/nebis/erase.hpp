@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-/// Erases what Nebis has stored about one caller. This is what `nebis erase` runs; see docs/operate/personal-data.md.
+/// Erases what Nebis has stored about one caller. This is what `nebis erase` runs; see docs/operate/data.md.
 namespace nebis {
 
 struct EraseRequest {

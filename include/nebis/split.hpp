@@ -123,7 +123,7 @@ struct SplitOptions {
 /// Spreads an operation's records from the first half of its `shards` over all of them, one pair at a time. Every
 /// instance must already have the whole list; it uses the first half until a key has moved. An interrupted split loses
 /// nothing and can be run again. At the end, moved rows are deleted from the old tables. The triggers that keep
-/// outdated instances out remain; see docs/operate/shards.md.
+/// outdated instances out remain; see docs/operate/deploy.md.
 /// **Errors**: `misconfigured` for a refusal, `overloaded` "split-busy", or the database's error.
 Result<std::vector<SplitPair>> split(const std::string& file, const Drivers& drivers, const OpenOptions& options,
                                      const std::string& operation, const SplitOptions& how, Deadline deadline);

@@ -10,7 +10,7 @@
 #include <utility>
 
 /// A request with several effects gives each one to a step, which has its own record. A retry runs the handler again,
-/// gets the stored results of the finished steps, and continues. See docs/guide/steps.md.
+/// gets the stored results of the finished steps, and continues. See docs/steps.md.
 namespace nebis {
 
 /// Returns the request with which the handler that has `parent` calls a step through `Engine::run`. In a loop, `item`

@@ -10,7 +10,7 @@
 #include <vector>
 
 /// Finishes a record in a transaction of the application's own database library. `nebis/pqxx.hpp`, `nebis/soci.hpp`
-/// and `nebis/drogon_orm.hpp` are built on this. See docs/guide/adapting.md.
+/// and `nebis/drogon_orm.hpp` are built on this. See adapters/README.md.
 namespace nebis {
 
 /// Returns the UPDATE that finishes this attempt's record, with the operation's table, retention, size limit, sealing

@@ -56,7 +56,7 @@ private:
     }
 };
 
-/// A fleet in the middle of a step of docs/operate/sealing.md; `ahead`: this instance has taken it. Who seals writes
+/// A fleet in the middle of a step of docs/operate/data.md; `ahead`: this instance has taken it. Who seals writes
 /// records of format 2, the others of format 1.
 std::string seals_of(const Plan& plan, bool ahead) {
     const auto ring = [](const std::string& current) {

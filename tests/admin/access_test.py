@@ -9,7 +9,7 @@ from pathlib import Path
 
 from admin_support import NEBIS, ROOT, AdminTest, Client, basic, eventually, free_port, main
 
-GUIDE = (ROOT / "docs/operate/dashboard.md").read_text()
+GUIDE = (ROOT / "docs/operate/records.md").read_text()
 PROBES = ("/healthz", "/livez", "/metrics")
 
 
@@ -252,7 +252,7 @@ class Proxy(AdminTest):
 
     def test_configurations_of_the_guide(self):
         self.htpasswd("ada", "secret", "-B")
-        pages = GUIDE + (ROOT / "docs/operate/monitor.md").read_text()
+        pages = GUIDE + (ROOT / "docs/operate/deploy.md").read_text()
         [passwords, header, canary] = [text.replace("/etc/nebis/users", "users")
                                        for text in re.findall("```yaml\n(nebis:.*?)```", pages, re.DOTALL)]
         self.start_admin()

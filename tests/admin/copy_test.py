@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""`nebis copy`, and the procedure of docs/operate/backup.md under load."""
+"""`nebis copy`, and the procedure of docs/operate/data.md under load."""
 import collections
 import contextlib
 import itertools

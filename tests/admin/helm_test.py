@@ -14,7 +14,7 @@ from server_kinds import conda
 
 HELM = os.environ.get("NEBIS_HELM") or conda.install("kubernetes-helm", "4", "set NEBIS_HELM") / "bin/helm"
 CHART = ROOT / "deploy/helm/nebis"
-DOCUMENTED = re.findall(r"--set (\S+)", (ROOT / "docs/reference/installation.md").read_text())
+DOCUMENTED = re.findall(r"--set (\S+)", (ROOT / "docs/install.md").read_text())
 
 
 class Chart(AdminTest):

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The commands of docs/operate/backup.md: back up, lose the data, restore, and retry."""
+"""The commands of docs/operate/data.md: back up, lose the data, restore, and retry."""
 import os
 import re
 import shlex
@@ -13,7 +13,7 @@ from support import ENVIRONMENT, free_port
 sys.path.insert(0, str(ROOT / "tools"))
 from server_kinds import conda  # noqa: E402
 
-PAGE = (ROOT / "docs/operate/backup.md").read_text()
+PAGE = (ROOT / "docs/operate/data.md").read_text()
 
 
 class RestoreTest(StoresTest):

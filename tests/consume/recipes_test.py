@@ -26,7 +26,7 @@ def blocks(page, language):
 
 def install_recipe(method):
     """Returns the code in the row of this method on the install page."""
-    row = re.search(rf"^\| {method} \|(.*)\|$", (ROOT / "docs/operate/install.md").read_text(), re.M)[1]
+    row = re.search(rf"^\| {method} \|(.*)\|$", (ROOT / "docs/install.md").read_text(), re.M)[1]
     return re.findall(r"`([^`]+)`", row)
 
 
@@ -35,9 +35,9 @@ class Recipe(unittest.TestCase):
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="nebis-recipe-")))
         self.environment = os.environ | {"CMAKE_BUILD_PARALLEL_LEVEL": str(os.cpu_count()),
                                          "CMAKE_PREFIX_PATH": str(ROOT / "build/deps/usr")}
-        self.project = blocks("docs/tutorial.md", "cmake")[0]
-        self.write("charge.cpp", blocks("docs/tutorial.md", "cpp")[0])
-        self.write("nebis.yaml", blocks("docs/tutorial.md", "yaml")[0])
+        self.project = blocks("docs/cpp/guide.md", "cmake")[0]
+        self.write("charge.cpp", blocks("docs/cpp/guide.md", "cpp")[0])
+        self.write("nebis.yaml", blocks("docs/cpp/guide.md", "yaml")[0])
 
     def write(self, name, text):
         (self.folder / name).write_text(text)
@@ -56,7 +56,7 @@ class Recipe(unittest.TestCase):
         """Builds the tutorial's project, with these lines in place of find_package."""
         self.assertIn(FIND_PACKAGE, self.project)
         self.write("CMakeLists.txt", self.project.replace(FIND_PACKAGE, "\n".join(lines)))
-        self.shell(next(block for block in blocks("docs/tutorial.md", "sh") if block.startswith("cmake -S")))
+        self.shell(next(block for block in blocks("docs/cpp/guide.md", "sh") if block.startswith("cmake -S")))
         self.assert_charges_once("build/charge")
 
     def build_example(self, name, lines=(FIND_PACKAGE,), options=""):
@@ -145,7 +145,7 @@ class Installed(WithPrefix):
 
     def test_c_compiler(self):
         shutil.copy(ROOT / "examples/c/main.c", self.folder)
-        command = blocks("docs/guide/c.md", "sh")[0].splitlines()[1]
+        command = blocks("bindings/c/README.md", "sh")[0].splitlines()[1]
         self.shell(command.replace("/opt/nebis", str(self.prefix)))
         self.shell(f"'{ROOT}/examples/expect' '{ROOT}/examples/c' \"$PWD/a.out\"")
 

@@ -90,7 +90,7 @@ class Instance:
         return set((self.folder / TEMP).glob("nebis-native-*/*nebis*"))
 
     def post(self, path, login, order="订单-1", cents=10):
-        """Retries as docs/guide/clients.md says."""
+        """Retries as docs/keys.md says."""
         request = urllib.request.Request(self.url + path, json.dumps({"order": order, "cents": cents}).encode(),
                                          {"Content-Type": "application/json", "Login": login})
 

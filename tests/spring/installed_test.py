@@ -202,7 +202,7 @@ class Installed(unittest.TestCase):
     def test_the_readme_finds_its_double_payment_and_its_fix_works(self):
         readme = self.paste("README")
         # Without Nebis, the tutorial's POM is that of an ordinary project with web, JDBC, H2 and tests.
-        pom, = blocks((ROOT / "docs/spring-tutorial.md").read_text(), "xml")
+        pom, = blocks((ROOT / "docs/spring/tutorial.md").read_text(), "xml")
         ordinary = re.sub(r".*io\.nebis.*\n", "", pom)
         dependencies, = blocks(readme, "xml")
         (self.folder / "pom.xml").write_text(ordinary.replace("<dependencies>\n", "<dependencies>\n" + dependencies))

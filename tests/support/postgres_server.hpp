@@ -48,7 +48,7 @@ public:
     /// With the schema made on request, and patience for a busy machine.
     postgres::Options options() const;
     /// Makes the record table `table` as `app`, and returns options of the role `worker`, which has only the rights on
-    /// rows that docs/reference/drivers.md lists.
+    /// rows that docs/stores.md lists.
     postgres::Options worker_options(const std::string& table) const;
 };
 

@@ -54,7 +54,7 @@ redis::Credentials redis_sentinel_user() {
 }
 
 std::vector<std::vector<std::string>> documented_redis_users(const std::vector<std::string>& options, bool sentinel) {
-    const std::string page = "docs/reference/drivers.md";
+    const std::string page = "docs/stores.md";
     if (sentinel) {
         if (is_redis_6_0()) return {};
         return {user_with(redis_sentinel_user(), page, "user nebis-sentinel ")};

@@ -8,7 +8,7 @@ import subprocess
 from . import conda
 from .base import Failure, HOST, Server, need, wait_until
 
-# The rights that docs/reference/drivers.md lists. The user `nebis` has those of a store with `create-schema`, and `app` also those
+# The rights that docs/stores.md lists. The user `nebis` has those of a store with `create-schema`, and `app` also those
 # of `nebis migrate`. The user `admin` has all rights, for tests that inject faults.
 STORE_RIGHTS = "SELECT, INSERT, UPDATE, DELETE, CREATE"
 APP_RIGHTS = STORE_RIGHTS + ", ALTER, DROP, INDEX, TRIGGER, LOCK TABLES"

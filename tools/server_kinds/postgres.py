@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """PostgreSQL: alone, with TLS and with a synchronous standby. NEBIS_POSTGRES_BIN names another version's bin folder.
 
-The role `app` has the rights that docs/reference/drivers.md lists for a role that also makes the tables. The superuser
+The role `app` has the rights that docs/stores.md lists for a role that also makes the tables. The superuser
 `admin` is for the tests' own set-up and fault injection; `app` may read and write the tables that it makes."""
 import glob
 import os

@@ -21,7 +21,7 @@ def has_channel_rights(program: str) -> bool:
 
 def documented_users(program: str, cluster: bool = False) -> list[list[str]]:
     """The arguments of one `user` directive for each user."""
-    drivers, version_1 = "docs/reference/drivers.md", "docs/operate/version-1.md"
+    drivers, version_1 = "docs/stores.md", "docs/original-design.md"
     store, lock = (documented_rights(drivers, f"user nebis-{role} ") for role in ("store", "lock"))
     users = [["nebis-store", "on", ">store-secret", *store],
              ["nebis-lock", "on", ">lock-secret", *lock],
@@ -36,5 +36,5 @@ def documented_users(program: str, cluster: bool = False) -> list[list[str]]:
 
 def sentinel_users(program: str) -> list[list[str]]:
     """The same for a Sentinel, which has users from the version on that has channel rights."""
-    rights = documented_rights("docs/reference/drivers.md", "user nebis-sentinel ")
+    rights = documented_rights("docs/stores.md", "user nebis-sentinel ")
     return [["nebis-sentinel", "on", ">sentinel-secret", *rights]] if has_channel_rights(program) else []

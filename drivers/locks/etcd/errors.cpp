@@ -36,7 +36,7 @@ constexpr std::array known{
           "authentication is not enabled in etcd",
           "remove `lock.username`, or enable authentication (etcdctl auth enable)"},
     Known{"permission denied", ErrorKind::misconfigured, "etcd-right", "the etcd user lacks a required permission",
-          "grant the role described in docs/reference/drivers.md"},
+          "grant the role described in docs/stores.md"},
     Known{"database space exceeded", ErrorKind::overloaded, "etcd-space", "etcd has exceeded its storage quota",
           "compact and defragment it, raise --quota-backend-bytes, then disarm the alarm (etcdctl alarm disarm)"},
     Known{"too many requests", ErrorKind::overloaded, "etcd-busy", "etcd is overloaded",

@@ -31,7 +31,7 @@ std::vector<DriverKey> keys() {
         "for locks only, which saves memory but costs a read from the store for each duplicate."));
     all.push_back(
         driver::driver_key("cache-only", DriverKey::Kind::flag, "false",
-                           "`atomic` operations use only the result cache and take no lock. docs/guide/locks.md has "
+                           "`atomic` operations use only the result cache and take no lock. docs/stores.md has "
                            "the exceptions. The Spring starter turns it on if it finds Redis by itself."));
     all.push_back(
         driver::driver_key("skip-atomic", DriverKey::Kind::flag, "false",

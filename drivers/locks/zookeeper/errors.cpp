@@ -14,7 +14,7 @@ Error error_of(int code, bool sent, bool write) {
         case ZINVALIDACL:
             return Error(ErrorKind::misconfigured, "the ZooKeeper user lacks a required permission", detail,
                          "`lock.username` must own the nodes below `key-prefix`, and the digest scheme must be "
-                         "allowed; see docs/reference/drivers.md")
+                         "allowed; see docs/stores.md")
                 .with_code("zookeeper-right");
         case ZAUTHFAILED:
         case ZSESSIONCLOSEDREQUIRESASLAUTH:

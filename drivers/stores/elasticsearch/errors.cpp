@@ -96,7 +96,7 @@ Error server_error(std::int64_t status, const Json& error) {
                     "check `username` and `password`, or `api-key`");
     if (status == 403)
         return make(misconfigured, "elasticsearch-permission", "the search cluster's user lacks a privilege",
-                    "grant those in docs/reference/drivers.md");
+                    "grant those in docs/stores.md");
     if (status == 413)
         return make(misconfigured, "elasticsearch-too-large", "the search cluster refused a request as too large",
                     "`max-request-bytes` must not exceed its http.max_content_length, or a proxy's limit");

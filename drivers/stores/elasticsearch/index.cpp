@@ -168,7 +168,7 @@ Result<Json> Index::query(const char* method, const std::string& endpoint, std::
     if (!reply) return explain(reply.error());
     if (number_at(*reply, "_shards", "failed") > 0 || flag_at(*reply, "timed_out"))
         return Error(ErrorKind::unavailable, "a shard of " + name_ + " did not answer " + endpoint, {},
-                     "check the cluster's health, and the privileges in docs/reference/drivers.md")
+                     "check the cluster's health, and the privileges in docs/stores.md")
             .with_code("elasticsearch-failed");
     return reply;
 }

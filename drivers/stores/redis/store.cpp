@@ -138,7 +138,7 @@ private:
 
     static Error lacks_right(std::string detail) {
         return Error(ErrorKind::misconfigured, "the Redis user lacks a required permission", std::move(detail),
-                     "grant the ACL rules in docs/reference/drivers.md#redis-privileges")
+                     "grant the ACL rules in docs/stores.md#redis-privileges")
             .with_code("redis-rights");
     }
 

@@ -50,7 +50,7 @@ std::vector<Row> http_rows() {
          .kind = Kind::list,
          .max = 64,
          .check = check_header_name,
-         .about = "Additional response headers to store and replay, such as `X-Signature`. docs/guide/http.md says "
+         .about = "Additional response headers to store and replay, such as `X-Signature`. docs/cpp/servers.md says "
                   "which headers are always stored, and which never are."},
         {.path = "http.unbound-names",
          .field = [](T& t) -> Field { return &t.settings.http.unbound_names; },
@@ -60,7 +60,7 @@ std::vector<Row> http_rows() {
          .about =
              "Headers and cookies that may differ between the tries of a request, so that they do not tell senders "
              "apart. List `Host` if clients retry under another host name, and `X-Forwarded-For` if they retry "
-             "from another address. See docs/guide/callers.md."},
+             "from another address. See docs/keys.md."},
         {.path = "http.in-progress-status",
          .field = [](T& t) -> Field { return reinterpret_cast<unsigned char*>(&t.settings.http.in_progress_status); },
          .kind = Kind::choice,

@@ -114,7 +114,7 @@ std::vector<Row> store_rows() {
          .fleet = true,
          .about = "A prefix for every name in the lock service, to separate environments. Example: `\"prod:\"`. It is "
                   "also the default prefix of a Redis store, which finds only the records under its own prefix; see "
-                  "docs/operate/changes.md before you change it."},
+                  "docs/operate/deploy.md before you change it."},
     };
 }
 
@@ -208,7 +208,7 @@ std::vector<Row> upkeep_rows() {
          .fleet = true,
          .about = "Save each operation's key rule in the store, and refuse to serve an operation whose rule differs. "
                   "See `accept-key-rule`. `false` also turns off the other checks for changes that hide "
-                  "records, which docs/operate/changes.md lists."},
+                  "records, which docs/operate/deploy.md lists."},
         {.path = "request-hash-scheme",
          .field = [](T& t) -> Field { return &t.settings.request_hash_scheme; },
          .kind = Kind::choice,
@@ -433,7 +433,7 @@ std::vector<Row> seal_rows() {
          .check = check_plain_name,
          .unset = "the only key",
          .about = "The id of the key that seals new data. All keys are used for reading. `none` means that nothing is "
-                  "sealed yet. docs/operate/sealing.md says how to add or rotate a key."},
+                  "sealed yet. docs/operate/data.md says how to add or rotate a key."},
         {.path = "seal.required",
          .field = [](T& t) -> Field { return &t.settings.seal.required; },
          .kind = Kind::flag,

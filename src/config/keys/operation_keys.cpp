@@ -126,7 +126,7 @@ std::vector<Row> operation_rows() {
          .check = check_digest_start,
          .unset = "no change of the rule is accepted",
          .about = "Accepts a new key rule, or another change that hides records. Set it to the digest that the error "
-                  "shows. The old records can then no longer be found, so follow the steps in docs/guide/keys.md."},
+                  "shows. The old records can then no longer be found, so follow the steps in docs/keys.md."},
         {.path = "key-required",
          .field = [](T& t) -> Field { return &t.operation.key_required; },
          .kind = Kind::flag,
@@ -374,7 +374,7 @@ std::vector<Row> operation_rows() {
          .choices = {"undeclared", "database", "external"},
          .about = "Only for Spring: what an `@Idempotent` method changes. `database`: nothing but rows, through the "
                   "application's data sources and on its own thread. A retry runs after a rollback, or after a "
-                  "failure without a write. `external`: anything, so it runs at most once. See docs/guide/spring.md."},
+                  "failure without a write. `external`: anything, so it runs at most once. See docs/spring/guide.md."},
         {.path = "failure-expression",
          .field = [](T& t) -> Field { return &t.operation.failure_expression; },
          .kind = Kind::text,

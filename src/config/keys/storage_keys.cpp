@@ -109,7 +109,7 @@ std::vector<Row> storage_rows() {
          .fleet = true,
          .unset = "none, so all unnamed services on a table share operations that have the same name",
          .about = "The name of this service, the same on all of its instances. Services with different names can share "
-                  "a record table; see docs/operate/changes.md. To name a service that already has records, also set "
+                  "a record table; see docs/operate/deploy.md. To name a service that already has records, also set "
                   "`previous-service`."},
         {.path = "previous-service",
          .field = [](T& t) -> Field { return &t.operation.previous_service; },
@@ -165,7 +165,7 @@ std::vector<Row> storage_rows() {
          .unset = "only `table-name`",
          .about = "Several record tables, over which the keys are distributed by hash: `[records_0, records_1]`. Write "
                   "`datasource/table` for a table in another data source. The order matters, and the list can only be "
-                  "doubled; see docs/operate/shards.md.",
+                  "doubled; see docs/operate/deploy.md.",
          .too_low = "one table, one disk and one server handle all the load",
          .too_high = "each table needs its own connections, and batches are smaller"},
     };

@@ -132,7 +132,7 @@ std::string hint_for_differences(std::span<const FieldDifference> differences, s
         for (const FieldDifference& field : differences) names.append(names.empty() ? "" : ", ").append(field.name);
         hint += "add `http.unbound-names: [" + names + "]`, unless that identifies a user or an account. Or ";
     }
-    return hint.append(remedy).append(". See docs/guide/callers.md");
+    return hint.append(remedy).append(". See docs/keys.md");
 }
 
 }  // namespace nebis::identify

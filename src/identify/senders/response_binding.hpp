@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-/// Decides who may get a stored response, among the HTTP requests that have its key. docs/guide/callers.md has the
+/// Decides who may get a stored response, among the HTTP requests that have its key. docs/keys.md has the
 /// rules.
 ///
 /// A response is stored with the header `Nebis-Sender`, such as "a=,h=,s=5f0c…". Each part is a letter and a digest of

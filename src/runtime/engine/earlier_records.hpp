@@ -21,7 +21,7 @@ Result<void> check_renamed(const NoteStore& notes, const OperationState& operati
 
 /// Keeps the records that an operation's requests got under an earlier configuration from being lost from sight.
 /// Where possible they are still looked up. Otherwise the change is refused, if it hides a record that
-/// could still answer a retry. docs/operate/changes.md lists the cases.
+/// could still answer a retry. docs/operate/deploy.md lists the cases.
 class EarlierRecords {
 public:
     struct Input {

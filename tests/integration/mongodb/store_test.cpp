@@ -30,7 +30,7 @@ std::string url_of_new_user(const std::string& name, const std::string& roles) {
     return url(name + ":p%40ss%2Fhunter2@" + server().address());
 }
 
-/// Has the roles that docs/reference/drivers.md lists.
+/// Has the roles that docs/stores.md lists.
 std::string app_url() {
     static const std::string made =
         url_of_new_user("app", R"("readWrite", {"role": "clusterMonitor", "db": "admin"})") + "&appName=app";

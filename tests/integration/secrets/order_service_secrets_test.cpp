@@ -139,7 +139,7 @@ TEST_P(OrderServiceSecrets, C56_stand_in_no_log_metric_answer_or_cache_whatever_
         std::filesystem::remove(disk.folder() + "/all-the-rest");
     }
 
-    // What rests in the table: the key, as docs/operate/sealing.md says. All else is sealed.
+    // What rests in the table: the key, as docs/operate/data.md says. All else is sealed.
     const std::string rows = database.rows();
     EXPECT_THAT(planted.in(rows), ElementsAre("key"));
     redis.ask({"SAVE"});

@@ -110,7 +110,7 @@ TEST(Metrics, alerts_in_the_documents_name_metrics_that_exist) {
         for (const char* const part : {"_bucket", "_count", "_sum"}) names.insert(std::string(row.name) + part);
     }
     std::string page;
-    for (const char* const path : {"/docs/operate/monitor.md", "/deploy/prometheus/alerts.yaml"}) {
+    for (const char* const path : {"/docs/operate/deploy.md", "/deploy/prometheus/alerts.yaml"}) {
         std::ifstream file(std::string(NEBIS_SOURCE_DIR) + path);
         page.append(std::istreambuf_iterator<char>(file), {});
     }

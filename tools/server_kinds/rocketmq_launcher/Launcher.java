@@ -57,7 +57,7 @@ public final class Launcher {
         }
     }
 
-    /** `app` has the rights that docs/guide/messaging.md lists. */
+    /** `app` has the rights that docs/messages.md lists. */
     private static void createUsers(BrokerController broker) {
         var users = broker.getAuthenticationMetadataManager();
         if (users.getUser("app").join() != null) return;

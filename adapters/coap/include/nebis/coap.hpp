@@ -18,7 +18,7 @@
 #include <utility>
 #include <vector>
 
-/// A CoAP server on libcoap with idempotent resources; see docs/guide/coap.md.
+/// A CoAP server on libcoap with idempotent resources; see docs/cpp/servers.md.
 namespace nebis::coap {
 
 struct Option {

@@ -16,7 +16,7 @@
 #include <type_traits>
 #include <utility>
 
-/// Idempotent unary gRPC methods; see docs/guide/grpc.md. The namespace is not named `grpc`, so that
+/// Idempotent unary gRPC methods; see docs/cpp/servers.md. The namespace is not named `grpc`, so that
 /// `using namespace nebis` leaves `grpc::Status` unambiguous.
 namespace nebis::rpc {
 

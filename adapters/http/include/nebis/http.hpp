@@ -60,7 +60,7 @@ struct Presentation {
     std::string problem_type_base = "urn:nebis:problem:";
     /// The header that marks a replay; its value is "true".
     std::string replayed_header = "Idempotency-Replayed";
-    /// Headers to store and replay although their names suggest a secret; see docs/guide/http.md. Set-Cookie,
+    /// Headers to store and replay although their names suggest a secret; see docs/cpp/servers.md. Set-Cookie,
     /// authentication challenges, framing and hop-by-hop headers are never stored.
     std::vector<std::string> replay_headers = {};
     int in_progress_status = 409;  ///< as in the IETF draft; some APIs use 425 or 202
@@ -105,7 +105,7 @@ private:
 
 /// Builds a Request from the output of any HTTP parser, and applies the rules of `Server`: one Host header, an
 /// unambiguous path and unambiguous framing. `version` is 10 or 11. A valid X-Request-Id becomes `request_id`. Set
-/// `principal` yourself. The stored response is bound to the request's sender, as docs/guide/callers.md describes.
+/// `principal` yourself. The stored response is bound to the request's sender, as docs/keys.md describes.
 /// **Errors**: `rejected_input`, whose code is the problem type.
 Result<Request> request_from(std::string_view method, std::string_view target, unsigned version,
                              std::vector<Header> headers, std::string body);

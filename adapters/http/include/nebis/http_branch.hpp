@@ -9,7 +9,7 @@
 
 namespace nebis::http {
 
-/// How a coordinator calls a branch and reads its answer. See docs/guide/coordinators.md.
+/// How a coordinator calls a branch and reads its answer. See docs/coordinators.md.
 enum class BranchProtocol : std::uint8_t { dtm, seata };
 
 /// Serves all phases of a branch at `route`. The query parameter `op` names the phase.

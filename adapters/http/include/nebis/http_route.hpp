@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-/// A protected route for any HTTP server. An adapter only converts requests and responses; see docs/guide/adapting.md.
+/// A protected route for any HTTP server. An adapter only converts requests and responses; see adapters/README.md.
 namespace nebis::http {
 
 struct Served {

@@ -5,7 +5,7 @@
 
 #include <string>
 
-/// An idempotent consumer of a Kafka topic. See docs/guide/messaging.md.
+/// An idempotent consumer of a Kafka topic. See docs/messages.md.
 namespace nebis::kafka {
 
 struct Subscription {

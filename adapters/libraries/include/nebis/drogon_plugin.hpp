@@ -12,7 +12,7 @@
 /// Link `Nebis::starter` and `Nebis::http`.
 namespace nebis::drogon {
 
-/// Opens the engine after Drogon has forked, and drains it before Drogon quits. See docs/guide/drogon.md.
+/// Opens the engine after Drogon has forked, and drains it before Drogon quits. See docs/cpp/servers.md.
 class Plugin final : public ::drogon::Plugin<Plugin> {
 public:
     /// `caller(request)` returns the authenticated user's name or number, or an `http::Principal`. It runs after the

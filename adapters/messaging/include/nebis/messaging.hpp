@@ -14,7 +14,7 @@
 #include <vector>
 
 /// Idempotent message consumers. `Processor` decides what to do with a message, and needs no broker. `Consumer` is the
-/// loop around it that the adapters for Kafka, RabbitMQ and RocketMQ return. See docs/guide/messaging.md.
+/// loop around it that the adapters for Kafka, RabbitMQ and RocketMQ return. See docs/messages.md.
 namespace nebis::messaging {
 
 /// The headers that a parked message gets.

@@ -5,7 +5,7 @@
 
 #include <string>
 
-/// An idempotent consumer of a RabbitMQ queue. See docs/guide/messaging.md.
+/// An idempotent consumer of a RabbitMQ queue. See docs/messages.md.
 namespace nebis::rabbitmq {
 
 struct Subscription {

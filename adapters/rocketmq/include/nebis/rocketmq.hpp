@@ -6,7 +6,7 @@
 #include <chrono>
 #include <string>
 
-/// An idempotent consumer of a RocketMQ 5 topic, through the gRPC API of its proxy. See docs/guide/messaging.md.
+/// An idempotent consumer of a RocketMQ 5 topic, through the gRPC API of its proxy. See docs/messages.md.
 namespace nebis::rocketmq {
 
 struct Subscription {

@@ -2,7 +2,7 @@
 #ifndef NEBIS_HOST_H
 #define NEBIS_HOST_H
 
-// Lets an engine reach its servers through your program's own client libraries. See docs/guide/c.md.
+// Lets an engine reach its servers through your program's own client libraries. See bindings/c/README.md.
 //
 // Nebis calls these functions from several threads at once. One of them may be a thread of yours that is inside a Nebis
 // function, with a transaction open. They must return within `timeout_millis`, and must not call the engine.

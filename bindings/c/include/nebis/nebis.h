@@ -2,7 +2,7 @@
 #ifndef NEBIS_NEBIS_H
 #define NEBIS_NEBIS_H
 
-// The C API of libnebis.so. See docs/guide/c.md.
+// The C API of libnebis.so. See bindings/c/README.md.
 //
 // Nebis calls back into the program only through functions that you register, and lets no exception escape.
 // Arguments are copied before a function returns. Engines, operations and queues are thread-safe. A call may move
@@ -123,7 +123,7 @@ nebis_status nebis_verify_token(nebis_engine* engine, nebis_bytes token, const c
 /// - "only-arguments=true": no request has a client's key, so the key rules `automatic` and `all-parameters` are one.
 /// - "application=<name>", "program=<name>": without a `service`, an operation of another application is refused. The
 ///   first names decide if both applications have one, and otherwise the second.
-/// - "steps=reserve,charge": the operation's effects are in these steps. See docs/guide/steps.md.
+/// - "steps=reserve,charge": the operation's effects are in these steps. See docs/steps.md.
 /// - "step-of=<parent>": the operation "<parent>.<step>" is a step. Register the parent first.
 /// - "step-kind=ordered", "independent", "optional" or "lookup": what waits for that step's outcome.
 /// - "undoes=charge,second-bank": the steps whose effects that step reverses.
@@ -187,7 +187,7 @@ enum {
 };
 
 /// Who sent the HTTP request that causes a call. A stored response goes only to its own sender, and a repeat from
-/// another one is refused with the problem "other-credential". See docs/guide/callers.md.
+/// another one is refused with the problem "other-credential". See docs/keys.md.
 typedef struct nebis_sender {
     size_t size;
     /// All of them, including Host and Cookie. With NEBIS_SPRING_RECORDS, a call within the process also has the name
@@ -388,7 +388,7 @@ nebis_status nebis_cancel(nebis_call* call);
 // ---- rules for HTTP servers and message consumers
 
 /// What an HTTP response says about the effect: NEBIS_NOT_EXECUTED for statuses such as 429, NEBIS_UNKNOWN for statuses
-/// such as 504, and otherwise NEBIS_DONE. See docs/guide/http.md.
+/// such as 504, and otherwise NEBIS_DONE. See docs/cpp/servers.md.
 nebis_certainty nebis_http_certainty(const nebis_response* response);
 /// Zero for a header that must not be replayed: a credential, or one that belongs to one connection, such as Date.
 int nebis_http_may_replay(nebis_bytes header_name);

@@ -2,7 +2,7 @@
 #ifndef NEBIS_PLUGIN_H
 #define NEBIS_PLUGIN_H
 
-// The interface of a plug-in: a shared library that defines `nebis_plugin_entry`. See docs/guide/plugins.md.
+// The interface of a plug-in: a shared library that defines `nebis_plugin_entry`. See drivers/README.md.
 //
 // A plug-in links no Nebis library. It uses the types of nebis.h, but none of its functions. Nebis calls it from many
 // threads at once. Arguments are valid until the function returns.

@@ -43,7 +43,7 @@ constexpr const char* mysql_idle_transactions =
     "p.command = 'Sleep' AND p.time >= 5 AND t.trx_rows_modified + t.trx_rows_locked > 0 ORDER BY p.time DESC LIMIT 5";
 
 constexpr const char* how_to_find_holder =
-    "end none of them on a guess; \"A lost client locks a record\" in docs/operate/slow-store.md shows how to find the "
+    "end none of them on a guess; \"A lost client locks a record\" in docs/operate/deploy.md shows how to find the "
     "one that holds the lock";
 
 std::string describe_idle(const ActivityRows::value_type& row) {
@@ -124,7 +124,7 @@ Result<std::optional<protocol::LockHolder>> ask_for_lock_holder(ServerFamily fam
     if (!idle && !postgres)
         return Error(
             idle.error().kind(), idle.error().message(), idle.error().detail(),
-            "\"A lost client locks a record\" in docs/operate/slow-store.md shows how to find the transaction; "
+            "\"A lost client locks a record\" in docs/operate/deploy.md shows how to find the transaction; "
             "with the PROCESS privilege, Nebis lists the candidates");
     if (!idle) return idle.error();
     if (idle->empty()) return std::optional<protocol::LockHolder>();

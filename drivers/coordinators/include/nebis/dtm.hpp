@@ -14,7 +14,7 @@ namespace nebis {
 class Engine;
 }
 
-/// Branches of a global transaction in dtm. See docs/guide/coordinators.md.
+/// Branches of a global transaction in dtm. See docs/coordinators.md.
 namespace nebis::dtm {
 
 class Coordinator;

@@ -56,7 +56,7 @@ struct Options {
     std::chrono::milliseconds connect_timeout{500};
     /// Set by the C API if the program opens the connections (host_redis.h). Null: Nebis opens its own sockets.
     std::shared_ptr<const Transport> transport = {};
-    /// Gate: `atomic` operations take no lock and use only the result cache; see docs/guide/locks.md.
+    /// Gate: `atomic` operations take no lock and use only the result cache; see docs/stores.md.
     bool cache_only = false;
     /// Gate: those operations do not use the result cache either. A purge still removes what others have cached.
     bool skip_atomic = false;

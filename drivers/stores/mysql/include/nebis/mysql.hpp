@@ -95,7 +95,7 @@ private:
 /// or uses statement-based replication. Sessions return `unavailable` or `overloaded` if nothing was applied, and
 /// `maybe_applied` if the reply to a commit was lost. No error contains a password or a raw key.
 /// **Time**: every call returns by its deadline, except during a DNS lookup. Use IP addresses if that matters.
-/// An engine's calls wait longer for a server that is slow but alive; see docs/operate/slow-store.md.
+/// An engine's calls wait longer for a server that is slow but alive; see docs/operate/deploy.md.
 /// **Threads**: safe.
 std::shared_ptr<Store> store(Options options, std::string table = "idempotent_record");
 

@@ -30,7 +30,7 @@ import org.springframework.web.bind.annotation.RestController;
 
 /** The original design's annotations, extensions and settings, with the set-up that the manual gives for them. */
 class ArticleProfileTest {
-    private static final Path PAGE = Path.of("../../../docs/reference/original-design.md");
+    private static final Path PAGE = Path.of("../../../docs/original-design.md");
     private static volatile Supplier<Envelope> work;
     private static App app;
     private static JdbcTemplate jdbc;

@@ -24,7 +24,7 @@ public final class NativeLibrary {
 
     static final String FILE = "libnebis_jni.so";
     private static final String REQUIREMENTS = "The starter needs Linux (glibc 2.28 or musl) or macOS 13 on x86-64 "
-            + "or ARM64, or Windows 10 with an x86-64 JVM. See docs/operate/platforms.md.";
+            + "or ARM64, or Windows 10 with an x86-64 JVM. See docs/install.md.";
 
     private static volatile boolean loaded;
 
@@ -138,11 +138,11 @@ public final class NativeLibrary {
         if (platform.isSupported()) {
             return new NativeLibraryException("This build of the Nebis starter has no library for " + platform + ".",
                     "Use the jar from `make package`, which has all platforms. The one from `make install-spring` is "
-                    + "only for the platform that built it. See docs/operate/platforms.md.", null);
+                    + "only for the platform that built it. See docs/install.md.", null);
         }
         return new NativeLibraryException("The Nebis starter does not run on " + platform + ". " + REQUIREMENTS,
                 platform.isWindows() ? "Use an x86-64 JVM. Windows 11 also runs one on ARM."
-                        : "Put the Nebis gateway in front of this service (docs/guide/gateway.md), or build the "
+                        : "Put the Nebis gateway in front of this service (docs/gateway/guide.md), or build the "
                         + "library for this system and set " + PATH_PROPERTY + ".", null);
     }
 }

@@ -1,3 +1,3 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The public API of the Spring Boot starter. It stays compatible; see docs/compatibility.md. */
+/** The public API of the Spring Boot starter. It stays compatible; see docs/operate/upgrade.md. */
 package io.nebis.spring;

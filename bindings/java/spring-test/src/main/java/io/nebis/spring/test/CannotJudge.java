@@ -10,6 +10,6 @@ final class CannotJudge extends AssertionError {
     }
 
     CannotJudge(String reason, Throwable cause) {
-        super("The crash test cannot judge this request: " + reason + " (see docs/guide/spring-crash-test.md)", cause);
+        super("The crash test cannot judge this request: " + reason + " (see docs/spring/crash-test.md)", cause);
     }
 }

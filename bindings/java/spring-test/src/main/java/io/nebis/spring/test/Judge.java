@@ -281,7 +281,7 @@ final class Judge {
                     + "in commitsIn.";
         }
         return !isExternal ? "" : " If the outside effect of " + name + " is a notice that may be repeated or lost, "
-                + "declare effects = \"database\" (see docs/recipes/notice.md).";
+                + "declare effects = \"database\" (see docs/spring/recipes.md).";
     }
 
     private String remedyForStuck(Reply last, Counts effects) {

@@ -209,10 +209,10 @@ final class SpringConnections {
                 + NebisSettings.PREFIX + section + ".url to a Redis or an SQL database."
                 : "Set " + NebisSettings.PREFIX + section + ".url="
                 + (property.endsWith("uri") ? "${" + property + "}" : "mongodb://host/database")
-                + ", and install libmongoc; see docs/guide/stores.md.";
+                + ", and install libmongoc; see docs/stores.md.";
         return new NebisStartupException(problem, remedy + " If the application has run with Nebis before, its records "
                 + "are in the SQLite file nebis.db. Move them with `nebis copy` first, or their retries run again; see "
-                + "docs/operate/backup.md.");
+                + "docs/operate/data.md.");
     }
 
     /** A file or memory would hide the instances' keys from each other. */

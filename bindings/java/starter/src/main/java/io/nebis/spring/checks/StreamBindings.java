@@ -68,7 +68,7 @@ public final class StreamBindings {
         }
         if (!problems.isEmpty()) {
             throw new NebisStartupException(String.join("\n", problems), "Let each binding keep such a message, as "
-                    + "docs/guide/spring-listeners.md describes:\n    " + String.join("\n    ", remedies));
+                    + "docs/spring/integrations.md describes:\n    " + String.join("\n    ", remedies));
         }
     }
 

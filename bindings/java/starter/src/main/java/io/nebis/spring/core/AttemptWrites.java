@@ -98,6 +98,6 @@ final class AttemptWrites {
         List<String> calls = watch.doubtfulCalls();
         return "the method failed after a statement that may have written. Run it in a transaction that the failure "
                 + "rolls back" + (calls.isEmpty() ? "" : ", or list those of " + calls + " that only read in "
-                + "nebis.sql.read-only-functions") + " (see docs/guide/spring-writes.md)";
+                + "nebis.sql.read-only-functions") + " (see docs/spring/details.md)";
     }
 }

@@ -21,7 +21,7 @@ import org.apache.commons.logging.LogFactory;
 final class WriteWarnings {
     private static final Log LOG = LogFactory.getLog(WriteWarnings.class);
     private static final int OBSERVED_SUCCESSES = 20;
-    private static final String GUIDE = " (see docs/guide/spring-transactions.md).";
+    private static final String GUIDE = " (see docs/spring/guide.md).";
 
     private final IdempotentMethod method;
     /** The successes without a write. The first one with a write raises it to the limit. */
@@ -52,7 +52,7 @@ final class WriteWarnings {
     void wouldRepeat(String effect) {
         warn("has failed, and no retry runs, because it would repeat " + effect + ". Declare that effect, or move it "
                 + "into a step. If it may be repeated, wrap it in withoutEffect(), or send a read with the header "
-                + "IdempotentCalls.READ (see docs/guide/spring-writes.md).");
+                + "IdempotentCalls.READ (see docs/spring/details.md).");
     }
 
     void repliesLate() {

@@ -162,7 +162,7 @@ final class LocalTransactionStrategy implements TransactionStrategy {
             }
             LOG.warn("Operation '{}' needs an operator after a crash even before markEffectStart(), because {}. Its "
                     + "mark would need a second connection while a transaction is open (see "
-                    + "docs/reference/spring-transactions.md).", method.name(), obstacle);
+                    + "docs/spring/details.md).", method.name(), obstacle);
         }
         return method.annotation().commitsIn().isEmpty() ? ExecutePlan.withoutMarks(writing)
                 : markingPlan(method, writing, Marking.BEFORE_METHOD);

@@ -39,7 +39,7 @@ final class PrivateField {
 
     static NebisStartupException unsupported(String owner, String member) {
         return new NebisStartupException("Nebis does not support this version of " + owner + ", because it has no "
-                + member + ".", "Upgrade Nebis, or use a version of the library that docs/guide/spring-listeners.md "
+                + member + ".", "Upgrade Nebis, or use a version of the library that docs/spring/integrations.md "
                 + "names.");
     }
 

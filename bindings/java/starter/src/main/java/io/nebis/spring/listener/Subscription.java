@@ -116,7 +116,7 @@ abstract class Subscription implements NativeConsumer.DeadLetters {
         if (System.currentTimeMillis() >= nextErrorMillis) {
             nextErrorMillis = System.currentTimeMillis() + ERROR_INTERVAL_MILLIS;
             LOG.error("Nebis cannot " + doing + " '" + deadLetter + "'. Check that it exists, and that the application "
-                    + "has the rights that docs/guide/spring-listeners.md lists.", failure);
+                    + "has the rights that docs/spring/integrations.md lists.", failure);
         }
     }
 

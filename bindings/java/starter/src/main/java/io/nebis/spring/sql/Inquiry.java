@@ -68,7 +68,7 @@ public final class Inquiry {
         if (!TRANSACTION_ABORTED.equals(state) && now - next >= 0
                 && NEXT_WARNING.compareAndSet(next, now + TimeUnit.MINUTES.toNanos(1))) {
             LOG.warn("Nebis could not ask the database whether some statements have written, so their text decides "
-                    + "(see docs/guide/spring-writes.md): " + failure);
+                    + "(see docs/spring/details.md): " + failure);
         }
     }
 
