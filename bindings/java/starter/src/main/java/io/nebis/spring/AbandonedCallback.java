@@ -19,6 +19,9 @@ public interface AbandonedCallback {
      * Runs {@link #decide} and the resumed method, on this thread. Spring Security then has the caller's name, but no
      * authorities. Override it to set up your own login or tenant. A request with a tenant, or with a login that is
      * more than a name, resumes only if you do.
+     *
+     * <p>A resumed method has no HTTP request. Advice outside Nebis, such as {@code @PreAuthorize}, runs only for a
+     * client's retry.
      */
     default void runAsCaller(AbandonedRequest request, Runnable work) {
         work.run();

@@ -9,6 +9,24 @@ import java.util.Optional;
 /**
  * An unfinished request that its client has not retried.
  *
+ * <p>{@code canResume} is false in these cases:
+ *
+ * <ul>
+ * <li>A parameter is a login, a cookie, a credential, a stream, a file, or the whole request or message. Move the steps
+ * to a service method that takes only data. A plain Principal is restored.
+ * <li>The caller has a tenant, or a login that is more than a name, such as a UserDetails, a JWT or a Sa-Token session.
+ * Override {@link AbandonedCallback#runAsCaller}, and set them there. If no step reads them, just run the work. With
+ * the public scope, a tenant that is only in a header is not noticed.
+ * </ul>
+ *
+ * <p>It is also false in these cases, in which you can undo the request from the values of its steps:
+ *
+ * <ul>
+ * <li>An argument was redacted or has a transient value, or the arguments exceed 1 MiB.
+ * <li>The operation has "redact", and an argument has a value in a {@code @JsonIgnore} field.
+ * <li>A deploy has changed a parameter, or removed a field that had a value.
+ * </ul>
+ *
  * @param key the idempotency key; never log it
  * @param principal the user who sent it, or null
  * @param tenant that user's tenant, followed by a line "name=value" for each tenant header; or null

@@ -3,7 +3,12 @@ package io.nebis.spring;
 
 import io.nebis.spring.annotation.Nullable;
 
-/** A bean that identifies the current thread's caller. Each caller has its own keys. */
+/**
+ * A bean that identifies the current thread's caller. Each caller has its own keys.
+ *
+ * <p>Without one, the user comes from Spring Security, Sa-Token, or the servlet's principal or remote user. A user
+ * object without a name is identified by a property such as "userId" or "id".
+ */
 @FunctionalInterface
 public interface IdempotentCallerResolver {
     /** Returns the authenticated caller's stable name, or null. */

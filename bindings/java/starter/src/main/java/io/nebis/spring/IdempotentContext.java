@@ -12,6 +12,8 @@ public interface IdempotentContext {
     /**
      * Returns the attempt of the innermost protected method on this thread. If there is none, it has an empty key and
      * the fencing token 0, and holds its lease. So it is while Nebis is disabled, but a step then still has a key.
+     *
+     * <p>The callbacks of the method's own commit still have its attempt.
      */
     static IdempotentContext current() {
         return CurrentAttempt.get() instanceof IdempotentContext running ? running : NoAttempt.INSTANCE;
@@ -69,6 +71,10 @@ public interface IdempotentContext {
      * Says that an effect outside the database may follow, for a method with {@link Idempotent#marksEffectStart}. It
      * stores that in the record. It throws if it cannot, or if the attempt has already failed and freed its key. The
      * effect must then not start.
+     *
+     * <p>Call it before you pass work to another thread, or pass this context along. On a thread without the context,
+     * it warns, and marks the methods of that thread's request that have not started their effect. If the thread has no
+     * request, it marks all such methods of the process.
      */
     default void markEffectStart() { }
 
@@ -77,6 +83,8 @@ public interface IdempotentContext {
      * retry may still run and repeat them. That covers only what the work itself commits, as with {@code REQUIRES_NEW}
      * or without a transaction. What it writes in a transaction that stays open still counts. So do a nested "external"
      * method, and a call with an idempotency key. A Mono uses {@code IdempotentMonos.withoutEffect}.
+     *
+     * <p>It also covers the tasks that the work submits.
      */
     default void withoutEffect(Runnable work) {
         EffectScope.withoutEffect(work);
@@ -85,6 +93,8 @@ public interface IdempotentContext {
     /**
      * Returns an executor whose tasks may call this request's steps. Wait for them before the request's method returns.
      * Steps that run at the same time need {@code kind = "independent"}.
+     *
+     * <p>Wait for all of them with {@code CompletableFuture.allOf} before you act on a failure.
      */
     default Executor stepExecutor(Executor threads) {
         return task -> threads.execute(() -> CurrentAttempt.runWith(this, task));

@@ -13,6 +13,9 @@ import java.util.Objects;
  *
  * <p>It runs on threads of Nebis, without the caller's transaction, login or other thread-local state, and may block.
  * If it throws or exceeds the question's timeout, the outcome stays unknown.
+ *
+ * <p>It is also asked if an "external" controller has returned a status of 500 or more, which would otherwise be
+ * replayed. An operator cannot ask about a key that is stored only as a digest.
  */
 @FunctionalInterface
 public interface IdempotentOutcomeResolver {

@@ -24,6 +24,33 @@ import org.springframework.core.annotation.AliasFor;
  *
  * <p>Its operation is {@code <bizType>.<step>}. A replay also restores what it changed in its arguments.
  * {@link IdempotentContext#attempt} has a key for another system, which is the same in every attempt.
+ *
+ * <p>A replay needs the step's result as it was:
+ *
+ * <ul>
+ * <li>If it cannot repeat a change to the arguments, the request is stopped. A result from a resolver or an operator
+ * has no such changes.
+ * <li>A value with a comparator, such as a reversed TreeMap, is not stored, so a retry is stopped.
+ * <li>A value that the step returned after a rollback or {@link IdempotentContext#markNotExecuted} is stored up to 64
+ * KiB.
+ * <li>An exception is thrown again with its class, its message and the fields that can be stored, but without its
+ * cause.
+ * <li>A step that was settled with {@code --refused} throws its only final exception without fields, or else a
+ * {@link RejectedException}. With {@code --exception-type}, it throws that class if it lists or declares it. Otherwise
+ * the request is stopped.
+ * </ul>
+ *
+ * <p>A JPA entity in the arguments of a replayed step is detached, so pass its id to later steps. A transactional step
+ * throws if it sets a column of such an entity without saving it. Nebis does not notice a change to an association, or
+ * one that the request's method makes.
+ *
+ * <p>{@code @Retryable} runs an "external" step again only if it was not executed, or has "on-unknown=retry". Otherwise
+ * each try gets the first exception. Put a fallback step into the request's catch block, and not into {@code @Recover}.
+ *
+ * <p>Only another step, or a protected method without steps, may call a step on {@code this}.
+ *
+ * <p>Cancelling a step's Mono, as a timeout does, interrupts the attempt. No fallback starts, and a retry continues.
+ * The error of an independent Mono step is delivered when those that run beside it have ended.
  */
 @Documented
 @Idempotent
@@ -86,6 +113,11 @@ public @interface IdempotentStep {
     /**
      * SpEL expressions for the values that must be the same in a retry, such as {@code #cart.id}. By default, all
      * arguments count. With {@code {}}, none does.
+     *
+     * <p>Arguments are compared by their fields, without JPA associations, beans, and transient or {@code @JsonIgnore}
+     * fields. Streams, files, lambdas and a library's objects without equals cannot be compared. A step with one must
+     * name its arguments, or the start or the call fails. In a named argument, such a part is left out, so name the
+     * values in it.
      */
     String[] arguments() default "*";
 

@@ -19,6 +19,11 @@ public @interface AutoConfigureCrashTest {
     /**
      * The types of the beans that call other systems, such as a bank's client, a Feign client or KafkaTemplate. The
      * test also fails and dies before and after each of their calls. Clients from Boot's HTTP builders need no entry.
+     *
+     * <p>Their calls fail with a ConnectException or a SocketTimeoutException, which is wrapped in an
+     * UncheckedIOException unless the method declares it. Such a bean gets a proxy, so read a fake's counts through its
+     * methods. In a mock's answer, use {@link CrashTest#call}. A call that the test does not see cannot fail, but its
+     * counter is still checked.
      */
     Class<?>[] calls() default {};
 }

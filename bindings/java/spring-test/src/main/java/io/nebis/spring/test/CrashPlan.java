@@ -57,7 +57,11 @@ public final class CrashPlan {
         return add(name, counter, Expected.AT_LEAST_ONCE);
     }
 
-    /** Adds a number that the request must leave as it was, such as the stock after a declined card. */
+    /**
+     * Adds a number that the request must leave as it was, such as the stock after a declined card.
+     *
+     * <p>If all counters are of this kind, the request may be one that fails.
+     */
     public CrashPlan unchanged(String name, Callable<? extends Number> counter) {
         return add(name, counter, Expected.UNCHANGED);
     }
@@ -99,6 +103,10 @@ public final class CrashPlan {
     /**
      * Says after which answers the sender does not retry, such as {@code answer -> answer.body().equals("ok")}. By
      * default, those are a listener's return, and a 2xx response like that of a clean run.
+     *
+     * <p>An effect that is missing after such an answer is lost. This finds a webhook or a listener that catches its
+     * service's exception. A listener with manual acknowledgment has no default. If the test cannot tell, it retries
+     * and says so in the report.
      */
     public CrashPlan success(Predicate<CrashTest.Answer> condition) {
         isSuccess = Objects.requireNonNull(condition, "condition");
@@ -131,7 +139,12 @@ public final class CrashPlan {
         return this;
     }
 
-    /** Accepts a weaker test where a dead attempt holds a Java lock: its finally blocks then run before the retry. */
+    /**
+     * Accepts a weaker test where a dead attempt holds a Java lock: its finally blocks then run before the retry.
+     *
+     * <p>The test finds {@code synchronized} and ReentrantLock at once. It finds a semaphore, a read lock or a virtual
+     * thread's lock only after the timeout.
+     */
     public CrashPlan allowJavaLocks() {
         allowsJavaLocks = true;
         return this;

@@ -74,7 +74,7 @@ final class CompletingMethod implements Completion.Declaration, MethodIntercepto
     private void warnOnce(String reason) {
         if (!warned.getAndSet(true)) {
             LOG.warn("Operation '{}' needs an operator after a crash that follows the commit of {}, because {} "
-                    + "(see docs/spring/guide.md).", operation, name, reason);
+                    + "(see docs/spring/details.md).", operation, name, reason);
         }
     }
 
