@@ -40,7 +40,7 @@ TEST(Documents, every_configuration_they_show_is_accepted) {
     drivers.stores.try_emplace("mongodb");  // this build may lack the driver; loading needs only its keys
     drivers.store_keys["mongodb"] = mongodb::keys();
     int shown = 0;
-    for (const auto* place : {".", "docs", "docs/guide", "docs/operate", "docs/recipes", "docs/reference",
+    for (const auto* place : {".", "docs", "docs/cpp", "docs/gateway", "docs/operate", "docs/reference", "docs/spring",
                               "adapters/http", "examples/order_service"}) {
         for (const auto& entry : fs::directory_iterator(fs::path(NEBIS_SOURCE_DIR) / place)) {
             if (entry.path().extension() != ".md") continue;

@@ -219,7 +219,7 @@ class Installed(unittest.TestCase):
         self.assertRegex(self.maven("test"), r"(?s)Crash test passed.*outcome-unknown +charges=1")
 
     def test_the_tutorial_and_its_test_work_as_written_and_a_kill_does_not_pay_twice(self):
-        tutorial = self.paste("docs/spring-tutorial")
+        tutorial = self.paste("docs/spring/tutorial")
         self.assertIn("Crash test passed", self.maven("package"))
 
         steps, after_settling = (re.findall(r"(?m)^\$ (.*)\n((?:[^$`].*\n)*)", part)

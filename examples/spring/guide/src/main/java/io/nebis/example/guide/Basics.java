@@ -19,8 +19,6 @@ import java.util.List;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.context.annotation.Bean;
 import org.springframework.transaction.annotation.Transactional;
-import org.springframework.web.bind.annotation.PostMapping;
-import org.springframework.web.bind.annotation.RequestBody;
 
 /** The snippets of the Spring guide. */
 class Basics {
@@ -38,29 +36,13 @@ class Basics {
     @Idempotent(bizType = "charge", effects = Effects.EXTERNAL, keyExpression = "#charge.orderId", scope = Scope.PUBLIC,
             recordExpireHours = 72)
     public Receipt charge(Charge charge) {
-        // [declined]
         Reply reply = bank.charge(charge);
         if (reply.declined()) {
             IdempotentContext.current().markNotExecuted();
             return Receipt.declined(reply.reason());
         }
-        // [/declined]
         return new Receipt(true, null);
     }
-
-    // [old-pages]
-    @PostMapping(path = "/orders", headers = "Idempotency-Key")
-    @Idempotent(bizType = "order", effects = Effects.DATABASE, keyFromHeader = "Idempotency-Key")
-    public Order order(@RequestBody NewOrder request) {
-        return orders.save(request);
-    }
-
-    @PostMapping(path = "/orders", headers = "!Idempotency-Key")
-    @Idempotent(bizType = "orderWithoutKey", effects = Effects.DATABASE, window = "30s")
-    public Order orderFromOldPage(@RequestBody NewOrder request) {
-        return orders.save(request);
-    }
-    // [/old-pages]
 
     void chargeAll(List<Charge> due, Basics payments) {
         // [job]

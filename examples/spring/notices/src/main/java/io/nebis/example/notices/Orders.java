@@ -43,7 +43,6 @@ public class Orders {
     // [/repeated]
 
     /** The notice may be lost. */
-    // [lost]
     @Transactional
     @Idempotent(bizType = "placeQuietly", effects = Effects.DATABASE, keyExpression = "#orderId", scope = Scope.CALLER,
             recordExpireHours = 72)
@@ -58,7 +57,6 @@ public class Orders {
             }
         });
     }
-    // [/lost]
 
     /** The notice may be neither repeated nor lost. */
     // [exact]

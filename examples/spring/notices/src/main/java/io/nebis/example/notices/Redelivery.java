@@ -8,7 +8,6 @@ import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.stereotype.Component;
 
 /** Delivers the events whose listener has failed or was interrupted. */
-// [redelivery]
 @Component
 @EnableScheduling
 class Redelivery {
@@ -23,4 +22,3 @@ class Redelivery {
         publications.resubmitIncompletePublicationsOlderThan(Duration.ofMinutes(1));
     }
 }
-// [/redelivery]

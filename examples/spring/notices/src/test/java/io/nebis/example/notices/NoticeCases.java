@@ -80,13 +80,11 @@ abstract class NoticeCases {
                 .until(() -> count("EVENT_PUBLICATION WHERE COMPLETION_DATE IS NULL") == 0);
     }
 
-    // [counter]
     private long deliveredNotices() {
         publications.resubmitIncompletePublications(any -> true);
         awaitDeliveries();
         return count("notice_inbox");
     }
-    // [/counter]
 
     @Test
     void aNoticeThatMayBeRepeatedIsNeverLost() {

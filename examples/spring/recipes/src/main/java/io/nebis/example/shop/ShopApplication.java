@@ -4,7 +4,7 @@ package io.nebis.example.shop;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 
-/** The shop whose code the pages in docs/recipes show. */
+/** The shop whose code the pages in docs/spring show. */
 @SpringBootApplication
 public class ShopApplication {
     public static void main(String[] arguments) {

@@ -25,12 +25,14 @@ class OrderTest extends ShopFixture {
 
     @Test
     void noCrashDoublesOrLosesAnOrderOrItsPayment() {
+        // [crash-test]
         crashTest.of(key -> send(order("ann", key, "visa"))).anotherUser(key -> send(order("bob", key, "visa")))
                 .onDeath(key -> jdbc.update("UPDATE products SET cents = cents + 1"))
                 .effect("orders", () -> statuses().size())
                 .effect("charges", () -> provider.amounts("charges").size())
                 .effect("paid", () -> Collections.frequency(statuses(), "PAID"))
                 .forbidOperator().verify();
+        // [/crash-test]
     }
 
     @Test

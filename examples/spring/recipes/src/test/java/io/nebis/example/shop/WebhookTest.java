@@ -35,11 +35,9 @@ class WebhookTest extends ShopFixture {
 
     @Test
     void noCrashDoublesOrLosesAPayment() {
-        // [two-ways]
         crashTest.of(key -> deliver(key, "PAID", SECRET)).given(this::topUp)
                 .twoWays(key -> web.perform(get("/payments/return?paymentId=pay-" + key).sessionAttr("userId", "ann")))
                 .effect("balance", this::balance).forbidOperator().verify();
-        // [/two-ways]
     }
 
     @Test

@@ -6,8 +6,6 @@ import org.apache.ibatis.annotations.Update;
 
 @Mapper
 interface StockMapper {
-    // [deduct]
     @Update("UPDATE products SET stock = stock - #{quantity} WHERE sku = #{sku} AND stock >= #{quantity}")
     int deduct(OrderLine line);
-    // [/deduct]
 }

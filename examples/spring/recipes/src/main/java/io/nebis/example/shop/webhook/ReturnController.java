@@ -19,7 +19,6 @@ class ReturnController {
         this.wallets = wallets;
     }
 
-    // [return]
     @GetMapping("/payments/return")
     R<String> returned(@RequestParam String paymentId) {
         Notice notice = provider.get().uri("/payments/{id}", paymentId).retrieve().body(Notice.class);
@@ -28,5 +27,4 @@ class ReturnController {
         }
         return R.ok(notice.status());
     }
-    // [/return]
 }
