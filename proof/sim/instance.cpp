@@ -122,7 +122,7 @@ void Instance::live() {
     Schedule& schedule = Schedule::the();
     for (; !stopping_; schedule.sleep(nullptr, schedule.now() + start_again)) {
         Engine::Parts parts;
-        // A lease must be at least twice as long as a wait for a locked row (docs/guarantees.md, "Time").
+        // A lease must be at least twice as long as a wait for a locked row (src/protocol/README.md, "Time").
         const Nanos lock_wait = std::min<Nanos>(100, world_.plan.lease / 2) * milli;
         parts.store = model_store(world_.to_store, world_.records, static_cast<std::size_t>(world_.plan.sessions),
                                   world_.plan.census != 0, lock_wait, world_.plan.watches != 0);
