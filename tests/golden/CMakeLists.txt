@@ -9,6 +9,7 @@ nebis_script_test(golden.settings COMMAND nebis-settings --check ${Nebis_SOURCE_
 nebis_script_test(golden.faults_have_their_tests COMMAND "${Nebis_SOURCE_DIR}/tools/chaos" "${CMAKE_BINARY_DIR}" --check
                   NEEDS googletest_tests LABELS golden TIER 3)
 nebis_test(documents_test SOURCES documents_test.cpp LINK Nebis::starter nebis_gateway nebis_source_dir LABELS golden)
+nebis_script_test(golden.admin_api COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/admin_api_test.py" LABELS golden)
 if(TARGET nebis)
     nebis_script_test(golden.cli COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/cli_test.py" $<TARGET_FILE:nebis> LABELS golden)
 endif()
