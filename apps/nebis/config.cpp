@@ -72,6 +72,17 @@ void add_config(CLI::App& app, ExitCode& code) {
     });
     add_config_accept(*command, code);
     command->footer(
+        "`check` only warns if it cannot access a file of a store or lock service. `nebis gateway --test`\n"
+        "fails then, so run that as the service's user. Neither finds edits that hide records.\n\n"
+        "The commands config, records, stats, dashboard, migrate and doctor also read application.yml, its\n"
+        "profiles and .properties files, by Spring's rules. Choose a profile with --set\n"
+        "spring.profiles.active=prod. Unless the Nebis settings name others, the lock service is\n"
+        "spring.data.redis. The store is spring.datasource, the primary of dynamic-datasource, or Druid's\n"
+        "master. A datasource-name of ordersDataSource selects the section `orders`. Pass SSL bundles and\n"
+        "encrypted values with --set, or in variables such as SPRING_DATASOURCE_PASSWORD.\n\n"
+        "Spring's settings are ignored if the file has a `gateway` section, if it names no store and this\n"
+        "folder has a nebis.db, or if it names a store and they cannot be read. To read them anyway, or\n"
+        "from a file with another name, write --config spring:FILE.\n\n"
         "Examples:\n"
         "  nebis config check --config nebis.yaml\n"
         "  nebis config schema > nebis.schema.json\n"

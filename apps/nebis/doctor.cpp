@@ -20,7 +20,7 @@ namespace {
 
 constexpr const char* doctor_help =
     R"(Checks each record table: the start-up checks, the store's clock, and whether the unique index
-finds every record. It also counts unknown outcomes and stored server errors.
+finds every record. It also counts unknown outcomes and, for up to 15 seconds, stored server errors.
 It reads the whole table, changes nothing, and is safe while instances run.
 
 With --metrics, compares each operation's lease (lock-expire-millis) with three times the p99 of its

@@ -27,6 +27,18 @@ constexpr const char* migrate_help = R"(Examples:
 Exit codes: 0 done; 1 failed; 2 usage; 3 `status` found that `up` is needed; 4 refused;
 5 configuration or privileges; 6 store unavailable or busy.)";
 
+constexpr const char* up_help =
+    R"(It can run while the service does. If it is interrupted, run it again. On SQLite and Galera,
+writes wait while it builds an index, so migrate a large table at a quiet time.
+
+It also converts a table of the original design. The old component cannot write to that table
+afterwards, so stop it by the time this command ends.)";
+
+constexpr const char* down_help =
+    R"(Drops the record table. If it has records, the command prints their number and needs --lose. The
+archive and the shared tables stay. The table idempotent_search contains keys; empty it yourself
+if no instance is left to expire them.)";
+
 struct MigrateFlags : TableFlags {
     bool json = false;
     bool down = false;
@@ -188,8 +200,9 @@ void add_migrate(CLI::App& app, ExitCode& code) {
     CLI::App* const planned = add("plan", "Print the SQL that `up` would run", &plan);
     planned->add_flag("--down", flags->down, "Print the SQL of `down` instead");
     add_time_zone(*planned, *flags);
-    add_time_zone(*add("up", "Create or upgrade the tables without losing data", &up), *flags);
+    add_time_zone(*add("up", "Create or upgrade the tables without losing data", &up)->footer(up_help), *flags);
     add("down", "Revert the newest schema version", &down)
+        ->footer(down_help)
         ->add_option("--lose", flags->lose, "Allow up to this many records to be deleted")
         ->check(CLI::NonNegativeNumber);
 }

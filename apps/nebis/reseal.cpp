@@ -19,6 +19,9 @@ constexpr const char* reseal_help =
     R"(Run it when every instance seals with the new key (seal.current), before you remove the old key.
 It is safe while instances run, and can be interrupted and run again.
 
+It also covers the archive and the files in spill.folder, and skips rows that have changed in the
+last second. Waiting for the retention is not enough, because unknown records do not expire.
+
 Example:
   nebis reseal --config nebis.yaml
 

@@ -27,6 +27,9 @@ click, a retry after a failure, a retry after a timeout, concurrent requests, an
 SQL store, ten more checks cover `atomic` operations. It uses new keys and deletes its records. It
 writes no figures or audit entries, and is safe while instances run.
 
+It fails if the lock service is down. With create-schema, it creates missing tables. If it is
+killed, remove the records of the operations selftest/... with `nebis records purge`.
+
 Example:
   nebis selftest --config nebis.yaml
 

@@ -22,6 +22,14 @@ on every instance. Then run this once, while the instances keep running. Request
 that move get 503 while their last records are copied; the command prints how long that took.
 It can be interrupted and run again without losing records.
 
+It needs the privileges of a migration. If it dies while keys are paused, they get 503 until the
+next run. Archived rows are not moved.
+
+Afterwards, an instance with the old list answers moved keys with 503 and cannot restart. Two
+triggers on each old table ensure that, for one hash per insert. Drop them once no such instance
+can return: nebis_moved_<n>_insert and nebis_moved_<n>_update on PostgreSQL, <table>_i<n> and
+<table>_u<n> on MySQL.
+
 Example:
   nebis split --config nebis.yaml --operation pay
 

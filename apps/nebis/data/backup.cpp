@@ -44,6 +44,8 @@ void add_backup(CLI::App& app, ExitCode& code) {
     command->add_option("FILE", flags->file, "The backup to create")->required();
     command->add_option("--data-source", flags->data_source, "The data source (default: the service's)");
     command->footer(
+        "Writes one consistent copy of the whole database, with your own tables, and checks it. Only its\n"
+        "owner can read the file. If the command is killed, delete FILE.partial-*.\n\n"
         "After a restore, retries of requests that came after the backup run again.\n\n"
         "Example:\n"
         "  nebis backup --data nebis.db backup.db\n\n"

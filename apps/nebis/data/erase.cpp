@@ -101,6 +101,13 @@ void add_erase(CLI::App& app, ExitCode& code) {
     command->add_flag("--dry-run", request.dry_run, "Count the data, but change nothing");
     command->add_flag("-y,--yes", flags->yes, "Do not ask for confirmation");
     command->footer(
+        "Give it the service's full configuration, with the seal keys, spill.folder and the lock service.\n"
+        "It is safe while instances run, and can be repeated. It waits for local-cache-millis, and at least\n"
+        "5 seconds.\n\n"
+        "A key that stays answers a retry with done-not-stored. Its record keeps the trace id, which\n"
+        "usually has the tenant, the caller and the key in clear text. It also keeps the request's hash,\n"
+        "the operation, both statuses, the times, version, attempts, owner, instance and transaction id.\n"
+        "Clean-up removes it after its retention. With an archive, erase again then.\n\n"
         "Example:\n"
         "  nebis erase --caller user-1042 --reason 'ticket 7731'\n\n"
         "Exit codes: 0 erased, 4 not confirmed, or keys or data remain, 6 store or lock unavailable.");

@@ -70,7 +70,9 @@ void add_key(CLI::App& app, ExitCode& code) {
     command->add_option("--tenant", flags->tenant, "The authenticated tenant");
     command->add_flag("--arguments", flags->arguments, "The JSON holds the named arguments of a function call");
     command->footer(
-        "It opens no store.\n\n"
+        "It opens no store, and sees no rule that is set in code. Pass such a rule with --set\n"
+        "'operations.pay.key-expression=#request.orderId'. Without a configuration, it uses the rule of a\n"
+        "gateway that has no routes.\n\n"
         "Example:\n"
         "  nebis key explain --operation create-order --caller alice request.http\n\n"
         "Exit codes: 0 done, 1 the request would be refused, 2 usage, 5 invalid configuration or file.");

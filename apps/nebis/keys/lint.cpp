@@ -118,6 +118,9 @@ void add_lint(CLI::App& app, ExitCode& code) {
     command->footer(
         "Warns about key rules that use a time or a random value. With --traffic, it shows which\n"
         "requests a rule would merge or split. It opens no store.\n\n"
+        "It prints field names and entry numbers, but no values. Like `nebis key explain`, it sees no rule\n"
+        "that is set in code. A capture has at most 256 MiB. In JSON Lines, each request is an object with\n"
+        "`method`, `url`, `headers` and `body`, and optionally `caller`, `tenant` and `operation`.\n\n"
         "Examples:\n"
         "  nebis lint --config nebis.yaml\n"
         "  nebis lint --config nebis.yaml --traffic checkout.har\n\n"

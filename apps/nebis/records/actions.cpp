@@ -281,26 +281,73 @@ ExitCode run_action(const Admin& admin, const ActionFlags& flags) {
     return verb == bulk::Verb::purge ? purge_record(admin, *request, flags) : ask_resolver(admin, *request, flags);
 }
 
+constexpr const char* settle_help =
+    R"(Takes an unknown record and, except in `atomic` mode, a processing one whose lease has ended. A
+refusal needs a status of 400 or above. The body is a Spring method's return value as JSON, or a
+wrapped C++ function's encoded result. A `void` method needs none. Only the embedded dashboard
+checks the JSON against the method's type.
+
+It also replaces a stored 5xx response. Select those by id or with --response-status 5xx. A file
+without that flag settles only those whose row says happened. Add --again if you pass --version,
+or if the record was once unknown. A request with steps is settled only by its id, and never as
+--did-not-happen.
+
+With one id, --again replaces a response that an operator gave. The outcome must be the same, and
+a status or body that you leave out stays. An empty --body alone removes the response. A response
+of the application or its resolver cannot be replaced.
+
+A finished step can be corrected by its id, while its request is unfinished and not running. Its
+outcome can change only if an operator had settled it, or if it is a refused undo step. A readable
+value that the application stored needs --again. The step must know the --exception-type: in C++
+from register_refusal, and in Spring as a final, retryable or declared exception.)";
+
+constexpr const char* ask_help =
+    R"(An instance that has the resolver must be running. It asks at most 16 questions at a time. For an
+unfinished request with steps, it runs the callback for abandoned requests. After a crash, a
+gateway can ask only about a record that has its path (store-details); a client's retry still
+asks.)";
+
+constexpr const char* purge_help =
+    R"(Give it the instances' full configuration, with the seal keys. It drops the response from the lock
+service, and waits for local-cache-millis. It takes an unfinished record only by its id or
+--status, and never a step of an open request.
+
+A record keeps its version when it finishes. So a script passes the --status that it saw, with
+--version. On a Redis store, give a purge of more than 25,000 records a fixed --until.)";
+
+constexpr const char* action_rules =
+    R"(A record is changed only if it is still as the plan saw it. One command takes 100,000 records and
+256 MiB of responses. If it is interrupted, run it again. Without --again, `settle` and `purge`
+skip the records that an operator has settled, and those that have run again since a purge or
+--did-not-happen. Unlike --confirm, --yes accepts any number of records.)";
+
+constexpr const char* action_exit_codes =
+    R"(Exit codes: 0 done, or nothing to do; 1 interrupted, or no such record or row; 2 usage, or an
+unusable file; 4 not confirmed, or some records have changed, have a problem, are undecided or
+were not freed; 6 the store failed, or no instance answered.)";
+
 template <bulk::Verb verb>
-void add_action(CLI::App& records, const char* name, const char* about, const char* example, ExitCode& code) {
+void add_action(CLI::App& records, const char* name, const char* about, const char* help, const char* example,
+                ExitCode& code) {
     const auto flags = std::make_shared<ActionFlags>();
     CLI::App* const command = add_admin_command(records, name, about, flags, &run_action<verb>, code);
     add_action_flags(*command, verb, *flags);
-    command->footer(std::string("Example:\n  nebis records ") + name + " " + example);
+    command->footer(std::string(help) + "\n\n" + action_rules + "\n\nExample:\n  nebis records " + name + " " +
+                    example + "\n\n" + action_exit_codes);
 }
 
 }  // namespace
 
 void add_record_actions(CLI::App& records, ExitCode& code) {
-    add_action<bulk::Verb::settle>(records, "settle", "Settle unknown outcomes and stored server errors",
+    add_action<bulk::Verb::settle>(records, "settle", "Settle unknown outcomes and stored server errors", settle_help,
                                    R"(--from bank.csv --match order=Reference --happened \
     --status 201 --body '{"order": "{{order}}", "charge": "{{Charge}}"}' --reason 'bank statement')",
                                    code);
-    add_action<bulk::Verb::ask>(records, "ask", "Ask the resolver about unknown records",
+    add_action<bulk::Verb::ask>(records, "ask", "Ask the resolver about unknown records", ask_help,
                                 "--operation pay --reason 'the bank is reachable again'", code);
     add_accept_action(records, code);
     add_acknowledge_action(records, code);
-    add_action<bulk::Verb::purge>(records, "purge", "Delete records, so that their keys can run again",
+    add_action<bulk::Verb::purge>(records, "purge", "Delete records, so that their keys can run again", purge_help,
                                   "--operation pay --caller load-test --since 2h --reason 'test orders'", code);
 }
 

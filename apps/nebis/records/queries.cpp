@@ -24,6 +24,36 @@ constexpr const char* records_help = R"(Examples:
 Exit codes: 0 done; 1 no such record; 2 usage; 3 `migrate up` is needed; 4 not confirmed, or the
 record has changed; 5 invalid configuration; 6 store unavailable.)";
 
+constexpr const char* list_help =
+    R"(--caller, --contains, --field and --response-status have no index. On a large table, add --status,
+--operation or --since. --caller TENANT/NAME also selects a tenant, and --contains ignores ASCII
+case.
+
+In CSV, each business field is a column `fields.NAME`. Text that a spreadsheet would run as a
+formula gets a ' in front. Import the columns as text, because Excel rounds numbers of more than
+15 digits.
+
+Each entry of --standing is a record of its own. Its operation ends in `!`, and its status is
+`unknown`.)";
+
+constexpr const char* find_help =
+    R"(Shows all records with exactly this key, id or business field. If there are none, it reads the
+table for that caller, and for whole words in keys, paths and fields: SO-1 finds /orders/SO-1/pay,
+but not SO-10. It then shows at most 50 records. A script should use `records show`, which takes
+only whole values and prefers a key to a field.
+
+A key that is stored as a digest, or a request id of the client, is found only through the search
+index or the record's details (store-details).)";
+
+constexpr const char* audit_help =
+    R"(Each action is written before it starts, with the operating system's user, and its result
+afterwards. The database's privileges decide who may act. An SQL store keeps all entries. Redis
+and the memory store keep only the newest.)";
+
+constexpr const char* reindex_help =
+    R"(Instances write the index in the background, so it can lack records after an overload or a crash.
+A search for those reads the table. This command is safe while instances run.)";
+
 struct ListFlags : OperatorFlags {
     FilterFlags filter;
     std::size_t limit = 0;  ///< 0: not given
@@ -232,6 +262,7 @@ void add_records(CLI::App& app, ExitCode& code) {
     const auto filter = std::make_shared<ListFlags>();
     CLI::App* const list =
         add_admin_command(*records, "list", "List records, the newest first", filter, &list_records, code);
+    list->footer(list_help);
     list->remove_option(list->get_option("--output"));
     const auto set_format = [filter](const std::string& format) {
         filter->json = filter->json || format == "json";
@@ -254,6 +285,7 @@ void add_records(CLI::App& app, ExitCode& code) {
     const auto flags = std::make_shared<LookupFlags>();
     add_admin_command(*records, "find", "Find records by key, id, caller, path or business field", flags, &find_records,
                       code)
+        ->footer(find_help)
         ->add_option(
             "TEXT", flags->text,
             "A key, business field, request id, key_hash or problem instance; else a caller, or words to look for")
@@ -265,9 +297,11 @@ void add_records(CLI::App& app, ExitCode& code) {
     add_record_actions(*records, code);
     CLI::App* const audit =
         add_admin_command(*records, "audit", "List what operators have done", flags, &show_audit, code);
+    audit->footer(audit_help);
     audit->add_option("ID", flags->text, "Only for this record id, key or request id");
     audit->add_option("--limit", flags->limit, "At most this many")->check(CLI::Range(1, 1'000))->capture_default_str();
-    add_admin_command(*records, "reindex", "Add older records to the search index", flags, &reindex_records, code);
+    add_admin_command(*records, "reindex", "Add older records to the search index", flags, &reindex_records, code)
+        ->footer(reindex_help);
 }
 
 }  // namespace nebis::app

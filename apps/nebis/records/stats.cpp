@@ -112,7 +112,16 @@ void add_stats(CLI::App& app, ExitCode& code) {
         ->capture_default_str();
     command->add_option("--operation", flags->operation, "Only this operation");
     command->footer(
-        "The figures cover all instances that use this data source.\n\n"
+        "The figures cover all instances that use this data source. A duplicate is a replay, an in-progress\n"
+        "answer or a mismatch. A range begins at a whole minute, hour or day. JSON also has the counts over\n"
+        "time.\n\n"
+        "The totals are exact, but a crash loses the last seconds. The counts of callers and keys are\n"
+        "estimates if there are many, or above 1,000 duplicates a second. Stored server errors are counted\n"
+        "up to 1,000.\n\n"
+        "An anomaly compares the last 15 minutes with the day before. It needs 50 recent and 200 earlier\n"
+        "requests. Duplicates have jumped if there are at least 20, and their rate is 3 times the usual one\n"
+        "and 5 percentage points above it. They have vanished at a tenth of the usual rate, if 10 were\n"
+        "expected.\n\n"
         "Examples:\n"
         "  nebis stats --data nebis.db\n"
         "  nebis stats --config nebis.yaml --since 1h -o json\n\n"
