@@ -1,5 +1,11 @@
-# Alert rules for Nebis. Add this file to `rule_files`; docs/operate/deploy.md#alerts explains how to adapt it.
-# Each `job` is taken to be one fleet. The thresholds are starting points.
+# Alert rules for Nebis. Add this file to `rule_files`; see docs/operate/deploy.md#alerts.
+# Each `job` is taken to be one fleet, and each rule has the severity `page` or `ticket`.
+# The thresholds are starting points, and a fleet with little traffic needs longer windows. After a change, run
+#   promtool test rules deploy/prometheus/alerts_test.yaml
+# To make the links lead to your copy of the manual, run
+#   sed '/^#/!s|runbook_url: |&https://git.example.com/nebis/blob/main/|' alerts.yaml > nebis-alerts.yaml
+# Gauges that count records describe the whole fleet, so take their `max` over the instances, never their sum.
+# An instance updates them once per `scheduler-interval-millis`, and not at all with `scheduler-enabled: false`.
 groups:
   - name: nebis-duplicates
     rules:
@@ -35,7 +41,7 @@ groups:
         annotations:
           summary: "{{ $labels.operation }} sees five times its usual share of duplicates"
           description: A client retries too often, or different requests get the same key.
-          runbook_url: docs/operate/troubleshoot.md#duplicates-or-mismatches-rise
+          runbook_url: docs/operate/troubleshoot.md#other-alerts
       - alert: NebisMismatches
         expr: |-
           sum by (job, operation) (increase(nebis_requests_total{outcome="mismatch"}[15m])) >= 5
@@ -46,7 +52,7 @@ groups:
         annotations:
           summary: "Over 1 % of the requests to {{ $labels.operation }} reuse a key for another request"
           description: The key rule or a client is wrong.
-          runbook_url: docs/operate/troubleshoot.md#duplicates-or-mismatches-rise
+          runbook_url: docs/operate/troubleshoot.md#other-alerts
 
   - name: nebis-outcomes
     rules:
@@ -105,7 +111,7 @@ groups:
         annotations:
           summary: "The canary of {{ $labels.instance }} gets no replay"
           description: Retries may be refused, or may run again.
-          runbook_url: docs/operate/troubleshoot.md#the-canary-fails
+          runbook_url: docs/operate/troubleshoot.md#other-alerts
       - alert: NebisUnprotectedRequests
         expr: |-
           sum by (job, operation) (increase(nebis_requests_total{outcome="unprotected"}[5m])) > 0
@@ -128,14 +134,14 @@ groups:
         annotations:
           summary: "Attempts of {{ $labels.operation }} lose their owners"
           description: Instances are crashing, or the lease is too short.
-          runbook_url: docs/operate/troubleshoot.md#leases-expire
+          runbook_url: docs/operate/troubleshoot.md#other-alerts
       - alert: NebisFencedOff
         expr: sum by (job, operation) (increase(nebis_fenced_off_total[10m])) > 0
         labels: {severity: ticket}
         annotations:
           summary: "An attempt of {{ $labels.operation }} finished after it was taken over"
           description: Its result was not recorded. Outside atomic mode, its effect may have happened twice.
-          runbook_url: docs/operate/troubleshoot.md#leases-expire
+          runbook_url: docs/operate/troubleshoot.md#other-alerts
       - alert: NebisLeaseTooShort
         expr: max by (job, operation) (nebis_lease_advised_seconds > nebis_lease_seconds)
         for: 1h
@@ -143,7 +149,7 @@ groups:
         annotations:
           summary: "The lease of {{ $labels.operation }} should be {{ $value | humanizeDuration }}"
           description: It is shorter than three times the handler's p99.
-          runbook_url: docs/operate/troubleshoot.md#leases-expire
+          runbook_url: docs/operate/troubleshoot.md#other-alerts
       - alert: NebisLeaseMarginThin
         expr: histogram_quantile(0.01, sum by (job, le) (rate(nebis_lease_margin_seconds_bucket[1h]))) < 1
         for: 15m
@@ -151,7 +157,7 @@ groups:
         annotations:
           summary: "Leases are renewed in their last second"
           description: The machines or the store pause.
-          runbook_url: docs/operate/troubleshoot.md#leases-expire
+          runbook_url: docs/operate/troubleshoot.md#other-alerts
       - alert: NebisRenewalsFailing
         expr: increase(nebis_lease_renewals_total{result="failed"}[5m]) > 0
         for: 10m
@@ -159,7 +165,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot renew leases"
           description: Running attempts will lose their records.
-          runbook_url: docs/operate/troubleshoot.md#leases-expire
+          runbook_url: docs/operate/troubleshoot.md#other-alerts
 
   - name: nebis-backends
     rules:
@@ -195,7 +201,7 @@ groups:
         annotations:
           summary: "{{ $labels.operation }} bypasses the lock service"
           description: Requests stay protected, but the store has more load.
-          runbook_url: docs/operate/troubleshoot.md#the-redis-pool-is-exhausted
+          runbook_url: docs/operate/troubleshoot.md#other-alerts
       - alert: NebisPoolSaturated
         expr: histogram_quantile(0.99, sum by (job, store, le) (rate(nebis_pool_wait_seconds_bucket[5m]))) > 0.1
         for: 10m
@@ -218,7 +224,7 @@ groups:
         annotations:
           summary: "Clean-up of {{ $labels.store }} is {{ $value | humanizeDuration }} behind"
           description: The record table keeps growing.
-          runbook_url: docs/operate/troubleshoot.md#the-table-keeps-growing
+          runbook_url: docs/operate/troubleshoot.md#other-alerts
       - alert: NebisClockSkew
         expr: abs(nebis_clock_skew_seconds) > 1
         for: 5m
@@ -226,7 +232,7 @@ groups:
         annotations:
           summary: "The clocks of {{ $labels.instance }} and {{ $labels.store }} differ by {{ $value | humanizeDuration }}"
           description: Leases and retention follow the store's clock.
-          runbook_url: docs/operate/troubleshoot.md#the-clocks-differ
+          runbook_url: docs/operate/troubleshoot.md#other-alerts
 
   - name: nebis-consumers
     rules:
@@ -236,7 +242,7 @@ groups:
         annotations:
           summary: "{{ $labels.operation }} has parked messages"
           description: They wait in its dead-letter queue or topic, each with its reason.
-          runbook_url: docs/operate/troubleshoot.md#a-consumer-parks-messages-or-is-disconnected
+          runbook_url: docs/operate/troubleshoot.md#other-alerts
       - alert: NebisConsumerDisconnected
         expr: sum by (operation) (nebis_consumers_connected) == 0
         for: 5m
@@ -244,7 +250,7 @@ groups:
         annotations:
           summary: "No consumer of {{ $labels.operation }} can reach its broker"
           description: Its messages are not being processed.
-          runbook_url: docs/operate/troubleshoot.md#a-consumer-parks-messages-or-is-disconnected
+          runbook_url: docs/operate/troubleshoot.md#other-alerts
 
   - name: nebis-instances
     rules:
@@ -254,7 +260,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} drops log lines"
           description: The reader of its log is too slow.
-          runbook_url: docs/operate/troubleshoot.md#lines-are-missing-from-a-log
+          runbook_url: docs/operate/troubleshoot.md#other-alerts
       - alert: NebisGatewayReloadFailed
         expr: nebis_gateway_last_reload_successful == 0
         for: 5m
@@ -286,7 +292,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "The gateway drops slow clients to free memory"
-          description: Their uploads and downloads break off.
+          description: Their uploads and downloads break off. Raise max-buffered-bytes and the container's memory.
           runbook_url: docs/operate/troubleshoot.md#the-gateway
       - alert: NebisReceiptMiddlewareMissing
         expr: sum by (job, operation) (increase(nebis_gateway_receipts_total{result=~"no-middleware|bad-signature"}[3m])) > 0

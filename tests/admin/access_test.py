@@ -252,9 +252,10 @@ class Proxy(AdminTest):
 
     def test_configurations_of_the_guide(self):
         self.htpasswd("ada", "secret", "-B")
-        pages = GUIDE + (ROOT / "docs/operate/deploy.md").read_text()
-        [passwords, header, canary] = [text.replace("/etc/nebis/users", "users")
-                                       for text in re.findall("```yaml\n(nebis:.*?)```", pages, re.DOTALL)]
+        [passwords, header] = [text.replace("/etc/nebis/users", "users")
+                               for text in re.findall("```yaml\n(nebis:.*?)```", GUIDE, re.DOTALL)]
+        [setting] = re.findall(r"`(canary\.[^`]+)`", (ROOT / "docs/operate/deploy.md").read_text())
+        canary = f"nebis:\n  idempotent:\n    {setting}\n"
         self.start_admin()
         for text, headers in ((header, {"X-Forwarded-User": "ada", "X-Forwarded-Groups": "sre"}), (canary, {}),
                               (passwords, basic("ada", "secret"))):

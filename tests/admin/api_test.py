@@ -140,9 +140,9 @@ class Settle(AdminTest):
     def test_commands_of_the_troubleshooting_page(self):
         page = (ROOT / "docs/operate/troubleshoot.md").read_text().replace("\\\n", "")
         (self.folder / "response.json").write_text('{"id": 7}')
-        commands = re.findall("^nebis (records .*)", page.replace("9f2c41d07be35a68", self.record["id"]), re.MULTILINE)
+        commands = re.findall(r"(?m)^ *nebis (records [^>\n]*)", page.replace("9f2c41d07be35a68", self.record["id"]))
         commands = [command for command in commands if "_ID " not in command]  # steps_test.py runs those
-        self.assertEqual(len(commands), 4)
+        self.assertEqual(len(commands), 5)
         for command in commands:
             result = self.run_program(NEBIS, *shlex.split(command), *["--yes"] * ("settle" in command.split()))
             self.assertEqual(result.returncode, 0, result.stderr)

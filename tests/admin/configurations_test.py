@@ -48,7 +48,7 @@ class Configurations(AdminTest):
     def test_subcommands_accept_what_the_gateway_runs(self):
         shown = [(json.dumps(settings), file) for file, text in texts() if "routes:" in text or "gateway:" in text
                  for document in yaml.safe_load_all(text) for settings in gateway_settings(document)]
-        self.assertLessEqual({"sidecar.yaml", "nebis.yaml", "gateway.md", "webhooks.md"},
+        self.assertLessEqual({"sidecar.yaml", "nebis.yaml", "guide.md", "webhooks.md"},
                              {file.name for _, file in shown})
         found = dict(shown)  # a translated page repeats its configurations
         found |= {json.dumps(ASKING): "a route's resolver", json.dumps(ASKING | {"on-unknown": "ask"}): "all routes"}

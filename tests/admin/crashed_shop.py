@@ -37,9 +37,9 @@ def payment(number):
     return order_request(str(uuid.uuid5(uuid.NAMESPACE_OID, str(number))), body, target="/pay")
 
 
-def runbook(page="records.md"):
+def runbook():
     """The text of the procedure that settles a crash from a file."""
-    sections = re.split(r"^## ", (ROOT / "docs/operate" / page).read_text(), flags=re.MULTILINE)
+    sections = re.split(r"^## ", (ROOT / "docs/operate/records.md").read_text(), flags=re.MULTILINE)
     [section] = [text for text in sections if "--booking-delay" in text]
     return section
 

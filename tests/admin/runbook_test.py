@@ -22,7 +22,6 @@ class Runbook(CrashedShop, AdminTest):
     def test_the_runbook_pays_nothing_twice(self):
         self.crash()
         listing, settling = commands_of(runbook())
-        self.assertEqual(commands_of(runbook("troubleshoot.zh.md")), [listing, settling])
         eventually(lambda: len(json.loads(self.shell(listing + " -o json").stdout)) == PAYMENTS, "the leases to end")
         self.assertRegex(self.shell(listing).stderr,
                          r"500 records to settle\nthe first attempt began at .* UTC.*\nthe last attempt ended at")

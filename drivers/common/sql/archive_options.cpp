@@ -36,7 +36,8 @@ void read_archive(SettingsReader& read, ArchiveOptions& into) {
 void add_archive_keys(std::vector<DriverKey>& keys) {
     keys.push_back(driver_key("archive", DriverKey::Kind::flag, "false",
                               "Clean-up moves final records past their retention into the table `<table>_archive` "
-                              "instead of deleting them. `nebis migrate up` makes that table."));
+                              "instead of deleting them. `nebis migrate up` makes that table. An archived key is "
+                              "free again, because requests never look in the archive."));
     keys.push_back(
         driver_number("archive-after-days", "7", 0, most_days,
                       "How long a record stays in the record table after its retention ends. Too low: a search for a "

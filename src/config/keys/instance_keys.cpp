@@ -141,7 +141,9 @@ std::vector<Row> upkeep_rows() {
          .max = 200,
          .check = check_cron,
          .about = "When expired records are cleaned up: six fields (second, minute, hour, day of month, month, day of "
-                  "week), in `scheduler-time-zone`."},
+                  "week), in `scheduler-time-zone`. If no instance was up at that time, the run follows about a "
+                  "minute after the next start; that needs the admin tables. Daylight saving never skips or repeats a "
+                  "run."},
         {.path = "scheduler-time-zone",
          .field = [](T& t) -> Field { return &t.settings.scheduler.time_zone; },
          .kind = Kind::text,
@@ -149,8 +151,8 @@ std::vector<Row> upkeep_rows() {
          .max = 64,
          .check = check_time_zone,
          .about = "The time zone of `scheduler-cron`: `local`, `UTC`, or an offset such as `\"+08:00\"`. `local` is "
-                  "the zone in the variable `TZ` or in /etc/localtime. Instances that share a store may use "
-                  "different zones."},
+                  "the zone in the variable `TZ` or in /etc/localtime. Instances that share a store may use different "
+                  "zones. A `TZ` without its zone file (`tzdata`) counts as UTC."},
         {.path = "processing-timeout-millis",
          .field = [](T& t) -> Field { return &t.settings.scheduler.processing_timeout; },
          .kind = Kind::millis,
@@ -388,7 +390,8 @@ std::vector<Row> spill_rows() {
          .unset = "none, so no response is stored in a file",
          .about = "A folder, shared by all instances, for responses that are too large for their record; see "
                   "`max-spilled-bytes`. Do not use it for other files. If `seal.keys` is set, the files are sealed "
-                  "like records."},
+                  "like records. Clean-up removes a file two hours after its retention, and a purge at once. Files "
+                  "are not archived. A hung file system blocks the handler's thread, so mount NFS with `soft`."},
         {.path = "spill.files-max",
          .field = [](T& t) -> Field { return &t.settings.spill.files_max; },
          .kind = Kind::count,

@@ -30,7 +30,8 @@ std::vector<Row> reporting_rows() {
          .field = [](T& t) -> Field { return &t.settings.reporting.canary; },
          .kind = Kind::flag,
          .about = "Run the reserved operation `nebis.canary` twice with one key, and report in "
-                  "`nebis_canary_replay_success` whether the second call got the first one's response."},
+                  "`nebis_canary_replay_success` whether the second call got the first one's response. It uses the "
+                  "store and the lock service, but none of your routes or key rules."},
         {.path = "canary.interval-millis",
          .field = [](T& t) -> Field { return &t.settings.reporting.canary_interval; },
          .kind = Kind::millis,

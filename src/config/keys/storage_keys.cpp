@@ -54,8 +54,9 @@ std::vector<Row> storage_rows() {
          .kind = Kind::bytes,
          .min = 0,
          .max = 256 * mebibyte,
-         .about = "Responses larger than `max-response-bytes`, up to this size, are stored as files in `spill.folder`. "
-                  "`0` disables this.",
+         .about = "Responses larger than `max-response-bytes`, up to this size, are stored as files in "
+                  "`spill.folder`. `0` disables this. If the file is missing, altered or cannot be written, "
+                  "duplicates get `done-not-stored`.",
          .too_low = "duplicates get no replayed response",
          .too_high = "each such response costs a disk flush and several times its size in memory, and each duplicate "
                      "needs that memory again"},

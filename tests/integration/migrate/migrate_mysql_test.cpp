@@ -364,7 +364,7 @@ TEST_F(MysqlMigrate, killed_anywhere_the_next_one_finishes) {
     EXPECT_GT(interrupted, 3) << "none came while the copy was filled";
 }
 
-/// What docs/operate/deploy.md promises: a second in line and the statement itself; the rest is for a busy machine.
+/// drivers/common/sql/README.md promises a second in line and the statement itself; the rest is for a busy machine.
 constexpr long longest_block = 3000;
 
 TEST_F(MysqlMigrate, begins_go_on_while_an_index_is_made) {

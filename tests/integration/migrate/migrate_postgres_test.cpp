@@ -311,7 +311,7 @@ TEST_F(PostgresMigrate, killed_anywhere_the_next_one_finishes) {
     EXPECT_GT(unfinished, 15) << "the kills came too late to show anything";
 }
 
-/// What docs/operate/deploy.md promises: 100 ms in line and the statement itself; the rest is for a busy machine.
+/// drivers/common/sql/README.md promises 100 ms in line and the statement itself; the rest is for a busy machine.
 constexpr long longest_block = 1000;
 
 TEST_F(PostgresMigrate, begins_go_on_while_an_index_is_made) {

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-// [flyway]
 package db.migration;
 
 import java.sql.SQLException;
@@ -24,4 +23,3 @@ public class V2__Nebis_tables extends BaseJavaMigration {
         ScriptUtils.executeSqlScript(context.getConnection(), new ClassPathResource("db/nebis-grants.sql"));
     }
 }
-// [/flyway]

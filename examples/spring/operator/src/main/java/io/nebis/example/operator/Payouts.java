@@ -15,11 +15,9 @@ public class Payouts {
     }
 
     /** Sends one transfer for each reference, which no two payouts share. */
-    // [method]
     @Idempotent(bizType = "payOut", effects = Effects.EXTERNAL, keyExpression = "#reference", scope = "public",
             businessFields = "reference=#reference", recordExpireHours = 72)
     public Bank.Transfer payOut(String reference, int cents) {
         return bank.send(reference, cents);
     }
-    // [/method]
 }
