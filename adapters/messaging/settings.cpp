@@ -199,15 +199,16 @@ void add_to(Drivers& drivers) {
     constexpr std::int64_t ten_minutes = 600'000;
     drivers.adapter_keys["brokers"] = {
         key(Kind::list, "servers", "",
-            "The broker's addresses, each `host` or `host:port`. A consumer uses the name `kafka`, `rabbitmq` or "
-            "`rocketmq` unless its code gives another.",
+            "The broker's addresses, each `host` or `host:port`; for RocketMQ, those of its proxies. A consumer uses "
+            "the name `kafka`, `rabbitmq` or `rocketmq` unless its code gives another.",
             0, 64),
         key(Kind::text, "user", "", "The user name; for RocketMQ, the access key."),
         key(Kind::secret, "password", "", "The password; for RocketMQ, the secret key."),
         key(Kind::text, "password-file", "", "A file that contains the password. One trailing line break is ignored."),
         key(Kind::text, "mechanism", "",
             "The SASL mechanism; `plain` if only `user` is set. Kafka also has `scram-sha-256` and `scram-sha-512`. "
-            "RabbitMQ also has `external`, which logs in with the client certificate."),
+            "With Kafka 4 they need librdkafka 2.6.1 or later, and Debian 12 has 2.0.2. RabbitMQ also has `external`, "
+            "which logs in with the client certificate."),
         key(Kind::text, "virtual-host", "", "RabbitMQ's virtual host, `/` if not set; RocketMQ's namespace."),
         key(Kind::flag, "tls.enabled", "",
             "Connect with TLS, and check the broker's certificate and name. Any other `tls` key implies it."),
@@ -218,11 +219,12 @@ void add_to(Drivers& drivers) {
         key(Kind::text, "properties-file", "", "Kafka only: a file with one such setting on each line, for secrets."),
         key(Kind::integer, "timeout-millis", std::to_string(defaults.timeout.count()),
             "The time limit for connecting, and for each call to the broker.", 100, ten_minutes),
-        count("prefetch", defaults.prefetch, 65'535, "The most messages that a consumer holds unfinished."),
+        count("prefetch", defaults.prefetch, 65'535,
+              "The most messages that a consumer holds unfinished, including those that wait for another try."),
         key(Kind::integer, "batch-size", "",
-            "The most messages that are claimed together: 64 for an atomic handler and otherwise 1, if not set. A "
-            "crash "
-            "can leave the outcome of that many unknown, unless the handler is atomic.",
+            "The most messages that are claimed together: 64 for an atomic handler and otherwise 1, if not set. "
+            "Unless the handler is atomic, a crash leaves the whole batch unknown, including messages that had not "
+            "started.",
             1, 1024),
         count("threads", defaults.threads, 256, "The number of threads on which a consumer runs its handler."),
         count("retry.max-attempts", defaults.retry.max_attempts, 1'000'000,

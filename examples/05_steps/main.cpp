@@ -48,7 +48,6 @@ std::string charge_card(long order, nebis::Execution& step) {
 }
 
 void check_out_blocking(const nebis::Engine& engine) {
-    // [blocking]
     const nebis::Policy policy{.operation = "checkout",
                                .key = "#order",
                                .steps = {"price", "reserve", "bankA", "bankB", "ship", "refund", "release"}};
@@ -87,9 +86,7 @@ void check_out_blocking(const nebis::Engine& engine) {
         }
         return payment;
     });
-    // [/blocking]
 
-    // [abandoned]
     const auto watch = nebis::on_abandoned(checkout, [=](const nebis::AbandonedRequest& request) {
         if (request.age < std::chrono::hours(1) || request.is_done("ship"))
             return request.can_resume ? nebis::AbandonedAction::resume : nebis::AbandonedAction::wait;
@@ -98,13 +95,10 @@ void check_out_blocking(const nebis::Engine& engine) {
         if (request.is_done("reserve")) release(request.undo(), std::stol(request.request.text("/order").value()));
         return nebis::AbandonedAction::end;
     });
-    // [/abandoned]
 
-    // [test]
     nebis::fakes::fail_step(engine, "checkout.bankB", nebis::fakes::StepFault::after).value();
     if (!checkout.call(1).value) std::cout << "interrupted\n";
     const std::string payment = checkout(1);  // only ships
-    // [/test]
     std::cout << payment << '\n';
 
     for (const long order : {2, 3})
@@ -114,9 +108,7 @@ void check_out_blocking(const nebis::Engine& engine) {
 
 template <class Charge>
 boost::asio::awaitable<std::string> renew(Charge charge, nebis::Execution request, nebis::Executor& handlers) {
-    // [coroutine]
     const std::string receipt = co_await nebis::awaitable_call(charge.of(request), handlers, 8L);
-    // [/coroutine]
     co_return receipt;
 }
 

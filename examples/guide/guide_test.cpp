@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The code of docs/guide/. `tools/snippets --fix` copies the marked regions into the pages.
+// The code of the C++ pages. `tools/snippets --fix` copies the marked regions into the pages.
 #include "call.hpp"
 
 #include <gtest/gtest.h>
@@ -40,7 +40,6 @@ struct Receipt {
 BOOST_DESCRIBE_STRUCT(Receipt, (), (number))
 // [/types]
 
-// [codec]
 struct Ticket {
     std::string code;
 };
@@ -55,7 +54,6 @@ template <>
 struct nebis::JsonOf<Ticket> {  // as an argument
     static void write(std::string& out, const Ticket& ticket) { JsonOf<std::string>::write(out, ticket.code); }
 };
-// [/codec]
 
 namespace {
 
@@ -68,11 +66,10 @@ protected:
     nebis::Engine engine = memory_engine();
 };
 
-// ---- functions.md
+// ---- functions
 
 TEST_F(Guide, wraps_a_function_in_every_call_shape) {
     std::atomic<long> receipts = 0;
-    // [wrap]
     auto pay = engine.idempotent({.operation = "pay", .key = "#payment.order"}, nebis::args("payment"),
                                  [&](const Payment& payment) {
                                      if (payment.cents <= 0) throw nebis::Rejected("nothing to pay");
@@ -80,7 +77,6 @@ TEST_F(Guide, wraps_a_function_in_every_call_shape) {
                                  });
     const Receipt first = pay({7, 990});  // runs the lambda
     const Receipt again = pay({7, 990});  // returns a copy of the first receipt
-    // [/wrap]
     EXPECT_EQ(first.number, 1);
     EXPECT_EQ(again.number, 1);
     EXPECT_THROW(pay({1, 0}), nebis::Rejected);
@@ -110,7 +106,7 @@ TEST_F(Guide, stores_a_type_through_its_codec) {
     EXPECT_EQ(renew({"b"}).code, "b2");
 }
 
-// ---- functions.md, failures
+// ---- failures
 
 struct NoFunds : nebis::Rejected {
     explicit NoFunds(const std::string& why) : Rejected(why, 402) {}
@@ -143,7 +139,6 @@ std::string key_for(const nebis::KeyRule& rule, const nebis::Request& request) {
 TEST_F(Guide, evaluates_key_expressions) {
     nebis::Request request{.method = "POST", .path = "/orders", .content_type = "application/json"};
     const auto key = [&](const nebis::KeyRule& rule) { return key_for(rule, request); };
-    // [expressions]
     request.body = R"({"id": 7, "user": {"name": " Ada "}, "items": ["tea", "jam"], "coupon": null})";
     request.headers = {{"X-Seq", "42"}};
 
@@ -155,12 +150,11 @@ TEST_F(Guide, evaluates_key_expressions) {
     EXPECT_EQ(key("#request.coupon?.code ?: #request.id"), "7");
     EXPECT_EQ(key("#request.items.size() > 1 and #method == 'POST' ? #request.id : #request.items[0]"), "7");
     EXPECT_EQ(key("#request.coupon"), "key-missing");  // an error, not a key
-    // [/expressions]
     EXPECT_EQ(key(nebis::fields({"/id", "/items/0"})), "7:tea");
     EXPECT_EQ(key("#request.id + #headers['X-Seq']"), "~1:72:42");
 }
 
-// ---- transactions.md
+// ---- transactions
 
 void exec(sqlite3* db, const std::string& sql) {
     if (sqlite3_exec(db, sql.c_str(), nullptr, nullptr, nullptr) != SQLITE_OK)
@@ -270,7 +264,6 @@ struct AskTheBank : nebis::OutcomeResolver {
 
 TEST_F(Guide, asks_the_resolver_about_an_unknown_outcome) {
     Bank bank;
-    // [ask]
     auto pay = engine.idempotent({.operation = "pay",
                                   .key = "#order",
                                   .on_unknown = nebis::OnUnknown::ask,
@@ -279,7 +272,6 @@ TEST_F(Guide, asks_the_resolver_about_an_unknown_outcome) {
                                      execution.check();  // throws if this attempt has lost its lease
                                      return bank.transfer(execution.provider_key());
                                  });
-    // [/ask]
     EXPECT_THROW(pay(7), nebis::OutcomeUnknown);
     EXPECT_EQ(pay(7), "receipt 1");
     EXPECT_EQ(bank.transfers, 1);
@@ -287,15 +279,15 @@ TEST_F(Guide, asks_the_resolver_about_an_unknown_outcome) {
 
 TEST_F(Guide, asks_the_resolver_about_a_step) {
     Bank bank;
-    const nebis::Policy policy{.operation = "checkout", .key = "#order", .steps = {"transfer"}};
     // [step-resolver]
+    const nebis::Policy policy{.operation = "checkout", .key = "#order", .steps = {"transfer"}};
     const auto ask_the_bank = std::make_shared<AskTheBank>(bank);
     const auto transfer = engine.step(
         policy, {.operation = "transfer", .on_unknown = nebis::OnUnknown::ask, .outcome_resolver = ask_the_bank},
         [&](nebis::Execution& step) { return bank.transfer(step.provider_key()); });
-    // [/step-resolver]
     auto checkout = engine.idempotent(policy, nebis::args("order"),
                                       [&](long, nebis::Execution& request) { return transfer(request); });
+    // [/step-resolver]
     EXPECT_ANY_THROW(checkout(7));
     EXPECT_EQ(checkout(7), "receipt 1");
     EXPECT_EQ(bank.transfers, 1);
@@ -316,7 +308,7 @@ TEST_F(Guide, settles_an_unknown_outcome) {
     EXPECT_EQ(bank.transfers, 1);
 }
 
-// ---- http.md
+// ---- HTTP
 
 shop::CallReply request_to(const nebis::http::Server& web, std::string_view method, const std::string& target,
                            const shop::Headers& headers = {}, std::string body = {}) {
@@ -416,7 +408,7 @@ TEST_F(Guide, handles_a_webhook_once) {
     EXPECT_EQ(events, 1);
 }
 
-// ---- extending.md
+// ---- extensions
 
 // [generator]
 struct SequenceNumber : nebis::KeyGenerator {
@@ -491,7 +483,7 @@ TEST_F(Guide, finds_extensions_by_name) {
     EXPECT_TRUE(registered);
 }
 
-// ---- testing.md
+// ---- unit tests
 
 // [fixture]
 struct PayTest : testing::Test {
@@ -516,22 +508,18 @@ TEST_F(PayTest, a_retry_does_not_charge_again) {
 }
 // [/fixture]
 
-// [clock]
 TEST_F(PayTest, a_retry_after_the_retention_charges_again) {
     pay(7);
     clock.advance(25h);
     pay(7);
     EXPECT_EQ(charges, 2);
 }
-// [/clock]
 
-// [faults]
 TEST_F(PayTest, nothing_is_charged_while_the_store_is_unavailable) {
     faults->add({.call = nebis::fakes::StoreCall::begin, .for_ever = true});
     EXPECT_THROW(pay(7), nebis::IdempotentException);
     EXPECT_EQ(charges, 0);
 }
-// [/faults]
 
 TEST_F(PayTest, a_lost_reply_from_the_store_charges_once) {
     faults->add({.call = nebis::fakes::StoreCall::finish, .kind = nebis::fakes::StoreFault::Kind::lose_reply});

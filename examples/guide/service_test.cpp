@@ -124,12 +124,10 @@ TEST_F(GuideService, watches_the_abandoned_requests_of_a_route) {
     const nebis::Policy policy{.operation = "checkout", .key = nebis::header("Idempotency-Key"), .steps = {"charge"}};
     const auto place_order = [](const std::string& cart, nebis::Execution&) { return cart; };
     const auto callback = [](const nebis::AbandonedRequest&) { return nebis::AbandonedAction::resume; };
-    // [abandoned-route]
     auto resume = [&](const nebis::Request& request, nebis::Execution& execution) {
         return nebis::http::Reply{201, place_order(request.body, execution)};  // the route's handler calls it too
     };
     const auto watch = nebis::http::on_abandoned(engine, policy, resume, callback);
-    // [/abandoned-route]
     EXPECT_THROW((void)nebis::http::on_abandoned(engine, policy, resume, callback), nebis::IdempotentException);
 }
 

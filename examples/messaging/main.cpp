@@ -29,18 +29,14 @@ nebis::messaging::Consumer on_rabbitmq(const nebis::Engine& engine) {
 }
 
 nebis::messaging::Consumer on_kafka(const nebis::Engine& engine) {
-    // [kafka]
     auto consumer =
         nebis::kafka::consumer(engine, {.topic = "orders", .group = "points"}, {.operation = "addPoints"}, add_points);
-    // [/kafka]
     return consumer.value();
 }
 
 nebis::messaging::Consumer on_rocketmq(const nebis::Engine& engine) {
-    // [rocketmq]
     auto consumer = nebis::rocketmq::consumer(engine, {.topic = "orders", .group = "points", .tags = "paid"},
                                               {.operation = "addPoints"}, add_points);
-    // [/rocketmq]
     return consumer.value();
 }
 

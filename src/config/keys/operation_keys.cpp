@@ -99,7 +99,8 @@ std::vector<Row> operation_rows() {
          .alternative = "key",
          .fleet = true,
          .unset = "see `key-expression`",
-         .about = "The request fields that form the key, as JSON pointers: `[/orderId, /userId]`."},
+         .about = "The request fields that form the key, as JSON pointers: `[/orderId, /userId]`. Their values are "
+                  "joined by `:`. In a function call, the first level is the argument: `/payment/order`."},
         {.path = "key-generator",
          .field = key_field<KeyRule::Kind::generator>,
          .kind = Kind::text,
@@ -117,8 +118,9 @@ std::vector<Row> operation_rows() {
          .alternative = "key",
          .fleet = true,
          .unset = "see `key-expression`",
-         .about = "`automatic` chooses the key source by priority, even if the code sets a rule. `all-parameters` "
-                  "hashes the whole request except its noise fields."},
+         .about = "`all-parameters` hashes the whole request except its noise fields. `automatic` uses the "
+                  "`Idempotency-Key` header, or else a one-time token if token keys are configured, or else all "
+                  "parameters, even if the code sets a rule."},
         {.path = "accept-key-rule",
          .field = [](T& t) -> Field { return &t.operation.accept_key_rule; },
          .kind = Kind::text,
@@ -145,12 +147,13 @@ std::vector<Row> operation_rows() {
          .about = "Fields that change with each retry and are excluded from the request hash, as exact JSON pointers. "
                   "`*` matches one level. `/nonce` also matches the query parameter and the form or multipart field "
                   "`nonce`. In a function call, the first level is the argument: `/request/nonce`. An operation's list "
-                  "is added to the global list."},
+                  "is added to the global list. Noise does not apply inside XML, or any other body that is compared by "
+                  "its bytes."},
         {.path = "default-noise",
          .field = [](T& t) -> Field { return &t.operation.default_noise; },
          .kind = Kind::flag,
          .fleet = true,
-         .unset = "only `clientRequestTime` is excluded; `true` for an operation that release 0.1.0 registered",
+         .unset = "only `clientRequestTime` is excluded; `true` for an old operation whose stored key rule has it",
          .about = "`true` excludes `clientRequestTime`, `requestTime`, `timestamp`, `nonce`, `traceId` and `requestId` "
                   "from the request hash, at the top level of the body or of each argument. Two requests that differ "
                   "only in these fields then count as the same. `false` excludes only the fields in `noise`."},
@@ -182,7 +185,8 @@ std::vector<Row> operation_rows() {
          .about = "Whether a different request may use a key whose last attempt failed without any effect (FAIL). "
                   "`automatic` allows it if the key comes from a key expression or from key fields, because the client "
                   "has no other key to use. It also allows it on an `atomic` C++ route. "
-                  "`refuse` answers with a mismatch."},
+                  "Spring allows it for any key, except in an `external` step, or an `external` method with "
+                  "`on-unknown: retry`. `refuse` answers with a mismatch."},
         {.path = "raw-bodies",
          .field = [](T& t) -> Field { return &t.operation.raw_bodies; },
          .kind = Kind::flag,
@@ -380,7 +384,7 @@ std::vector<Row> operation_rows() {
          .kind = Kind::text,
          .min = 1,
          .max = 1024,
-         .unset = "required for a method that returns a value",
+         .unset = "required for a method that returns an envelope or a boolean",
          .about = "Only for Spring's `database` methods: a SpEL expression that is true for a returned failure, such "
                   "as `#result.code != 200`. `none`: failures are never returned. Every other value is final. The "
                   "general setting applies to the methods whose return type it fits."},

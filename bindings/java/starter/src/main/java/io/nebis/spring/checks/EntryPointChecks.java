@@ -98,7 +98,8 @@ public final class EntryPointChecks {
                 && Arrays.stream(method.targetClass().getMethods()).anyMatch(EntryPointChecks::isTry);
         if (isTry(method.method()) || isSecondPhase) {
             return "it is part of a TCC action, whose try could then take effect after its cancel; set useTCCFence = "
-                    + "true, and move @Idempotent to the method that calls the action, as docs/spring/integrations.md shows";
+                    + "true, and move @Idempotent to the method that calls the action, as "
+                    + "docs/spring/integrations.md shows";
         }
         if (Supertypes.include(method.targetClass(), Set.of("org.apache.dubbo.rpc.ServerService"))) {
             return "the class that Dubbo generates from a .proto file calls it on 'this', which no proxy intercepts; "

@@ -61,12 +61,10 @@ public class Orders {
         return RestClient.builder();
     }
 
-    // [create]
     @PostMapping("/orders")
     @Idempotent(bizType = "createOrder", keyFromHeader = "Idempotency-Key", steps = {"pay", "save"})
     public Receipt create(@RequestBody Cart cart) {
         Receipt paid = steps.pay(cart);
         return paid.with("orders", steps.save(cart));
     }
-    // [/create]
 }

@@ -56,14 +56,11 @@ class Steps {
     }
     // [/resolver]
 
-    // [optional]
     @IdempotentStep(value = "mail", effects = Effects.EXTERNAL, kind = Kind.OPTIONAL)
     public void sendReceipt(Order order) {
         mail.send(order);
     }
-    // [/optional]
 
-    // [extent]
     @IdempotentStep(value = "refund", effects = Effects.EXTERNAL, undoes = "charge", extent = Extent.WHOLE)
     public void refund(Order order) {
         cards.refund(order.id());
@@ -73,19 +70,14 @@ class Steps {
     public void returnCoupon(Order order) {
         cards.returnCoupon(order.id());
     }
-    // [/extent]
 
-    // [arguments]
     @IdempotentStep(value = "charge", effects = Effects.EXTERNAL, arguments = {"#order.id", "#amount"})
     public String charge(Order order, long amount, Instant now) {
         return cards.charge(order.id(), amount, now);
     }
-    // [/arguments]
 
-    // [item]
     @IdempotentStep(value = "ship", effects = Effects.EXTERNAL, item = "#parcel.id")
     public Label ship(Parcel parcel) {
         return carrier.send(parcel);
     }
-    // [/item]
 }
