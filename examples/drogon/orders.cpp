@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-// [controller]
 #include <nebis/drogon_controller.hpp>
 
 using namespace drogon;
 
 class Orders : public HttpController<Orders> {
 public:
+    // [methods]
     METHOD_LIST_BEGIN
     NEBIS_ADD_METHOD_TO(Orders::create, "/orders", "createOrder", Post);
     NEBIS_ADD_METHOD_TO(Orders::pay, "/orders/{id}/payment", "payOrder", Post);
     METHOD_LIST_END
+    // [/methods]
 
     Task<HttpResponsePtr> create(HttpRequestPtr request, std::shared_ptr<orm::Transaction> tx) {
         const auto json = request->getJsonObject();
@@ -25,10 +26,12 @@ public:
         co_return reply(0, "orderId", rows[0]["id"].as<Json::Int64>());
     }
 
+    // [pay]
     Task<HttpResponsePtr> pay(HttpRequestPtr, std::int64_t id, std::shared_ptr<orm::Transaction> tx) {
         const auto rows = co_await tx->execSqlCoro("INSERT INTO payments (order_id) VALUES ($1) RETURNING id", id);
         co_return reply(0, "paymentId", rows[0]["id"].as<Json::Int64>());
     }
+    // [/pay]
 
 private:
     /// This service always responds with status 200, and reports a failure in `code`.
@@ -39,4 +42,3 @@ private:
         return HttpResponse::newHttpJsonResponse(body);
     }
 };
-// [/controller]

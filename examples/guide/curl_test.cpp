@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The guide's call through libcurl. `tools/snippets --fix` copies the marked region into it.
+// How to call a bank through libcurl without paying twice.
 #include <gtest/gtest.h>
 
 #include <curl/curl.h>
@@ -15,7 +15,8 @@
 
 namespace {
 
-// [curl]
+/// libcurl resends a request if a reused connection breaks. If that second try cannot connect, it reports only this,
+/// although the first has arrived. So use a new connection, and leave CURLOPT_FOLLOWLOCATION off.
 void post_once(CURL* curl) {
     curl_easy_setopt(curl, CURLOPT_FRESH_CONNECT, 1L);  // libcurl resends only on a connection that it has reused
     const CURLcode result = curl_easy_perform(curl);
@@ -23,7 +24,6 @@ void post_once(CURL* curl) {
         throw nebis::NotExecuted(curl_easy_strerror(result));
     if (result != CURLE_OK) throw nebis::OutcomeUnknown(curl_easy_strerror(result));
 }
-// [/curl]
 
 /// Answers its first charge, and disconnects after each later one.
 class DisconnectingBank {

@@ -36,25 +36,21 @@ void order_twice(const nebis::Engine& engine) {
 }
 
 void pay_twice(const nebis::Engine& engine) {
-    // [pqxx]
     auto body = [](long order, pqxx::work& tx) {
         return tx.exec("UPDATE orders SET paid = paid + 1 WHERE id = " + tx.quote(order)).affected_rows();
     };
     auto pay = engine.idempotent({.operation = "pay", .key = "#order"}, nebis::args("order"),
                                  nebis::pqxx::atomic(borrow, body));
-    // [/pqxx]
     pay(1);
     pay(1);
 }
 
 void ship_twice(const nebis::Engine& engine, soci::connection_pool& pool) {
-    // [soci]
     auto body = [](int order, soci::session& sql) {
         sql << "UPDATE orders SET shipped = shipped + 1 WHERE id = :id", soci::use(order);
     };
     auto ship = engine.idempotent({.operation = "ship", .key = "#order"}, nebis::args("order"),
                                   nebis::soci::atomic(pool, body));
-    // [/soci]
     ship(1);
     ship(1);
 }

@@ -53,7 +53,8 @@ std::vector<DriverKey> listener_keys() {
                  "identities are believed."),
         list_key(
             "upgrades", "websocket",
-            "The protocols to which an unprotected request may upgrade. `Upgrade` headers for others are removed."),
+            "The protocols to which an unprotected request may upgrade. `Upgrade` headers for others are removed. "
+            "`h2c` is not allowed, because requests inside that tunnel would bypass the routes."),
         key(Kind::secret, "credential-secret", "",
             "The HMAC key for the stored digests of credentials. Set it if credentials can be guessed, as passwords "
             "can. It must be the same on all instances.",
@@ -92,9 +93,13 @@ std::vector<DriverKey> listener_keys() {
             "Reloads when the configuration file, or a file that it names under `gateway` or `dashboard`, has "
             "changed."),
         millis_key("drain-notice-millis", "0",
-                   "After SIGTERM, how long to keep accepting connections while `/healthz` returns 503.", 0),
+                   "After SIGTERM, how long to keep accepting connections while `/healthz` returns 503. Responses then "
+                   "have `Connection: close`.",
+                   0),
         millis_key("drain-timeout-millis", "30000",
-                   "After that, how long to wait for running requests. Protected ones that are cut off become UNKNOWN.",
+                   "After that, how long to wait for running requests, and for the store to take their results. "
+                   "Protected ones that are cut off become UNKNOWN. The gateway exits at most six seconds later, even "
+                   "if the store or the log hangs.",
                    0),
     };
 }
@@ -128,7 +133,7 @@ std::vector<DriverKey> upstream_keys() {
         millis_key("upstreams.<name>.health-interval-millis", "1000", "The pause between two health checks.", 10),
         key(Kind::integer, "upstreams.<name>.max-requests", "0",
             "The limit for requests in progress at each instance, or 0 for none. Others wait in order for up to "
-            "`timeout-millis`. Then: 503.",
+            "`timeout-millis`. Then: 503. Each gateway counts its own requests, including open streams.",
             0, 1'000'000),
         millis_key("upstreams.<name>.idle-millis", "1000",
                    "A connection is reused only if it has been idle for less than this. Keep it below the service's "
@@ -143,7 +148,8 @@ std::vector<DriverKey> caller_keys() {
     return {
         choice_key("callers.<name>.type", "",
                    {"credential-bound", "jwt", "forward-auth", "trusted-header", "api-key", "public"},
-                   "How the caller is identified. It may be omitted if `<name>` is one of these words."),
+                   "How the caller is identified. It may be omitted if `<name>` is one of these words. Use `api-key` "
+                   "only if the clients' API keys do not change."),
         text_key("callers.<name>.header", "",
                  "The header with the credential, token or identity. Defaults: `Authorization` for `jwt`, `X-Api-Key` "
                  "for `api-key`, `X-Forwarded-User` for `trusted-header` and for the response of `forward-auth`."),
@@ -156,9 +162,11 @@ std::vector<DriverKey> caller_keys() {
             "`forward-auth`: further headers of its response that the service receives. Clients' copies are removed."),
         list_key("callers.<name>.issuer", "",
                  "`jwt`: the accepted values of `iss`. One `*` matches a label of the host or a segment of the path. "
-                 "Add new issuers at the end. With `key-file`, leave it out if the tokens have no `iss`."),
+                 "Add new issuers at the end. With `key-file`, leave it out if the tokens have no `iss`; a token with "
+                 "`iss` is then refused."),
         list_key("callers.<name>.audience", "",
-                 "`jwt`: the accepted audiences. With `key-file`, leave it out if the tokens have no `aud`."),
+                 "`jwt`: the accepted audiences. With `key-file`, leave it out if the tokens have no `aud`; a token "
+                 "with `aud` is then refused."),
         text_key("callers.<name>.audience-claim", "",
                  "`jwt`: the claim with the audience, such as `azp`. If not set: `aud`, or `client_id` in an access "
                  "token of Amazon Cognito."),
@@ -166,7 +174,8 @@ std::vector<DriverKey> caller_keys() {
                  "`jwt`: the accepted algorithms, such as `RS256`. If not set: all asymmetric ones that fit the key. "
                  "`HS256`, `HS384` and `HS512` must be listed."),
         text_key("callers.<name>.key-file", "",
-                 "`jwt`: a file with PEM public keys or certificates, a JWK set, or an HMAC secret."),
+                 "`jwt`: a file with PEM public keys or certificates, a JWK set, or an HMAC secret. With it, a client "
+                 "may leave out the word `Bearer`."),
         list_key("callers.<name>.jwks-url", "", "`jwt`: the address of the JWK set, or one for each issuer."),
         key(Kind::flag, "callers.<name>.allow-http", "false",
             "`jwt`: allows a `jwks-url` without HTTPS that is not on loopback. Whoever can alter that traffic can "
@@ -179,7 +188,9 @@ std::vector<DriverKey> caller_keys() {
         text_key("callers.<name>.ca-file", "",
                  "PEM file with the CA certificates for `jwks-url` and `url`. If not set, the system's are used."),
         key(Kind::secret, "callers.<name>.proxy", "",
-            "An HTTP proxy for `jwks-url` and `url`, as `http://host:port`. It may have a login.", 1, 2048),
+            "An HTTP proxy for `jwks-url` and `url`, as `http://host:port`. It may have a login. Variables such as "
+            "`https_proxy` are not read.",
+            1, 2048),
         millis_key("callers.<name>.timeout-millis", "3000",
                    "The time limit for a request to `jwks-url` or `url`. Then: 503.", 1, 60'000),
     };
@@ -226,10 +237,12 @@ std::vector<DriverKey> route_keys() {
                    "client's own. If not set: `gzip`, or `identity` for a webhook. A signed "
                    "header is always kept."),
         key(Kind::flag, "routes.<name>.replay-cookies", "false",
-            "Stores and replays `Set-Cookie`, as a login needs. Set `seal.keys` too."),
+            "Stores and replays `Set-Cookie`, as a login needs. Set `seal.keys` too. Operators who may read responses "
+            "can still read the cookies."),
         key(Kind::integer, "routes.<name>.enforce-percent", "100",
-            "The share of keys that is protected. The others pass through. A key always gets the same decision.", 0,
-            100),
+            "The share of keys that is protected. The others pass through. A key always gets the same decision, and a "
+            "protected key stays protected when you raise the share.",
+            0, 100),
         millis_key("routes.<name>.timeout-millis", "", "Replaces the upstream's `timeout-millis` for this route."),
         text_key(
             "routes.<name>.token-path", "",
@@ -255,7 +268,8 @@ std::vector<DriverKey> webhook_keys() {
         key(Kind::secret, "routes.<name>.webhook.secret", "",
             "The signing secret or token, or the provider's public key for `wechat-pay` and `alipay`.", 1, 65536),
         text_key("routes.<name>.webhook.secret-file", "",
-                 "A file with up to 8 secrets, one on each line, or with PEM public keys and certificates."),
+                 "A file with up to 8 secrets, one on each line, or with PEM public keys and certificates. Any of them "
+                 "is accepted, so that a secret can be rotated."),
         text_key("routes.<name>.webhook.header", "",
                  "`hmac`: the header with the signature, in hex or base64. `token`: the header with the token, "
                  "`Authorization` if not set."),

@@ -20,6 +20,11 @@
 /// the canonical request. Both exist for strings, numbers, bool, enumerations, `optional`, `variant`, `pair`, `tuple`,
 /// `array`, the standard containers, `duration` and `time_point`. Described structs come with `nebis/describe.hpp`. For
 /// any other type, specialise both. **Threads**: stateless.
+///
+/// - A result is replayed exactly, also NaN, infinity and strings in any encoding.
+/// - As arguments, 0.0 equals -0.0, all NaNs are equal, and the order of an unordered container does not count.
+/// - `string_view` and `const char*` can only be arguments.
+/// - A variant is stored with the index of its alternative, so add new alternatives at the end.
 namespace nebis {
 
 namespace detail {
@@ -36,6 +41,7 @@ struct Codec : detail::StandardCodec<T> {};
 
 /// `static void write(std::string& out, const T&);`
 /// Equal values must get equal JSON, and different values must get different JSON.
+/// So sort what has no order, or a retry counts as a new request. For jsoncpp, use `Json::writeString`.
 template <class T, class Enable = void>
 struct JsonOf : detail::StandardJson<T> {};
 

@@ -17,6 +17,23 @@
 ///     nebis::CrashTest(engine, [&](const std::string& key) { pay(key); })
 ///         .effect("charges", [&] { return bank.charges(); })
 ///         .verify();
+///
+/// It tries:
+/// 1. A clean run, its repeat, and another request.
+/// 2. A death before each protected call or step, at its start, at its end, and after its result is recorded.
+/// 3. A failure at those points: a step throws `NotExecuted`, a commit or `finish_in` fails, or a result is lost.
+/// 4. A second fault at each new point that a failure leads to, as in your `catch` blocks and undo steps.
+///
+/// At a death, the transaction rolls back, the leases end, and the request's thread stops. No `catch` block or
+/// destructor of its callers runs until the retry is judged. So a mutex that you hold around a protected call stays
+/// locked, and a server with one thread cannot answer. The verdict is then LOCKED, after the timeout. Only a step in an
+/// `atomic` handler throws at its death, so that the transaction can roll back. No further step runs then.
+///
+/// Your memory and threads survive a death. So does Drogon's event loop, which commits a transaction that a handler has
+/// opened itself. The report has a note if a counter changes after the handler has ended.
+///
+/// DOUBLED, LOST, STUCK and LOCKED fail the test. It leaves the requests' rows and finished records, and removes the
+/// records that it has left open.
 namespace nebis {
 
 namespace crash_test {
@@ -65,6 +82,8 @@ public:
 
     /// `request` sends one request and waits for its answer; it may throw. The same key must make a retry, and a new
     /// key a new request.
+    /// Let it throw if the client gets a failure, or the test cannot see a wrong answer. It may post to a route on the
+    /// same engine; give that client a long timeout, no retries, and a new connection for each call.
     CrashTest(Engine engine, Send request);
     ~CrashTest();
     CrashTest(CrashTest&&) noexcept;

@@ -21,6 +21,7 @@
 
 /// Names the members of an aggregate that its description leaves out on purpose: `NEBIS_OMIT(Pay, cache, received_at)`.
 /// They are neither compared nor stored. Write it beside `BOOST_DESCRIBE_STRUCT`.
+/// Two calls that differ only in such a member count as one. It may also name inherited members.
 #define NEBIS_OMIT(Type, ...)                                                                                 \
     [[maybe_unused]] inline auto nebis_omitted(::std::type_identity<Type>) {                                  \
         return ::boost::mp11::mp_rest<                                                                        \
@@ -31,6 +32,19 @@
 /// Structs and classes described by Boost.Describe (`BOOST_DESCRIBE_STRUCT(Pay, (), (orderId, userId, amount))`) as
 /// arguments and results. All described members count, private and inherited ones too. An aggregate whose description
 /// leaves out a member or base class does not compile without `NEBIS_OMIT`. In any other class, Nebis cannot see one.
+/// So check the description yourself if the class has a constructor, private members or virtual functions, or more than
+/// 200 members and array elements. A base class counts only if the description lists it. A type with Boost.JSON
+/// `tag_invoke` overloads is stored through them.
+///
+/// Nebis cannot see the members of a derived object that is passed as a reference to its polymorphic base. Such a call
+/// needs a key that names fields, and is refused if the key is made of the whole argument.
+///
+/// If a deployment changes a type, a retry across it:
+/// - is replayed if an argument has a new `optional` member, or the function a new optional parameter, that is empty;
+/// - counts as another request after any other change of an argument's members or names;
+/// - is replayed if the result has lost a member or gained an `optional` one;
+/// - fails as `corrupt`, and does not run, if the result has any other new member, a member of another type, or a time
+///   in another unit.
 namespace nebis {
 namespace detail {
 

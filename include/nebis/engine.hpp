@@ -66,6 +66,7 @@ struct OpenOptions {
     /// For tests and for programs with their own event loop.
     bool background = true;
     /// Gets each JSON log line in place of stderr, on the log's own thread, until the engine is destroyed.
+    /// For spdlog, call `spdlog::log(spdlog::level::level_enum(int(level) + 1), line)`.
     std::function<void(LogLevel level, const std::string& line)> log = {};
 };
 
@@ -89,6 +90,10 @@ struct BatchItem {
 /// **Threads**: safe.
 /// **Lifetime**: the destructor of the last handle waits up to `limits.drain-timeout-millis` for running attempts. The
 /// leases of those that remain then expire.
+/// **Processes**: open the engine after `fork()`. In a child, an inherited engine answers every call with the error
+/// "forked", and its destructor does not touch the parent's connections. Returning from an `atomic` handler ends the
+/// child with status 1, because it would commit the parent's transaction. Do not use an inherited SQLite `Database` or
+/// HTTP server.
 class Engine {
 public:
     /// The arguments of `make`, for an engine without a configuration file.

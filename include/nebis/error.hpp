@@ -178,6 +178,14 @@ private:
 
 /// The effect may have happened, for example after a timeout. The record becomes UNKNOWN, and `on-unknown` decides what
 /// follows. A wrapped function also throws it to a duplicate of such a request.
+///
+/// In an `atomic` or `hooked` handler, the writes are rolled back and the key is held, also against a waiting
+/// duplicate. But the request can still run again in these cases, which a step avoids:
+/// - The process dies, or another attempt takes its expired lease over, before the record is stored.
+/// - With `claim: inside`, the transaction has already ended, or belongs to Spring or a C program. Nebis then claims
+///   the key again after the rollback. It logs a warning if a duplicate gets there first, or if the store is
+///   unavailable for `budget-millis`.
+/// - Your own `TransactionRunner` uses a store without `Store::hold_mark`. All SQL stores have one.
 class OutcomeUnknown : public std::runtime_error {
 public:
     /// Who resolves the doubt in `hooked` mode. Other modes ignore it.

@@ -53,6 +53,11 @@ enum class Certainty : std::uint8_t {
 };
 
 /// Classifies a handler's exception before the configured lists are consulted. `type_name` is its demangled type.
+///
+/// Neither applies to an exception that a protected call inside the handler has thrown, because it says nothing about
+/// the outer handler's effects. In `execute` mode, the outer record becomes UNKNOWN. In `atomic` or `hooked` mode, the
+/// handler is rolled back and may run again, but an inner `Rejected` refuses an `atomic` handler for good. The first
+/// caller still gets the exception itself.
 class ExceptionClassifier {
 public:
     virtual ~ExceptionClassifier() = default;
@@ -76,6 +81,10 @@ struct Resolution {
 
 /// Finds the real outcome in your own data, for `on-unknown: ask`. Only one instance at a time calls it for a record.
 /// It may block, but must return by `deadline`. Look the effect up under `record.provider_key`.
+///
+/// Recovery also asks, every `scheduler-interval-millis`, with a deadline of three seconds. After each `dont_know`, it
+/// waits twice as long, up to an hour. After a crash, it first waits for `processing-timeout-millis`. After an `atomic`
+/// handler, `happened` needs `Resolution::rows_repaired`.
 class OutcomeResolver {
 public:
     virtual ~OutcomeResolver() = default;

@@ -141,6 +141,11 @@ struct Fallible {
 /// `meaning(error)` says what an error means: `rejected` is final and is replayed, `not_executed` lets a retry run,
 /// `unknown` blocks the key, and `unlisted` counts like an unlisted exception. Each error rolls an `atomic` body back.
 /// `function` may be `atomic(…)` or `later(…)`.
+/// Without `meaning`, every error is `unlisted`. Steps take `fallible` too. The error needs a `Codec`, and is logged
+/// like the text of an exception.
+///
+/// Nebis's own errors, such as "in-progress", are returned in a `nebis::Result` and in the types of `nebis/status.hpp`.
+/// With other types they are thrown, unless `ErrorCodec` has `from`.
 template <class Fn, class Meaning = detail::NoMeaning>
 Fallible<Fn, Meaning> fallible(Fn function, Meaning meaning = {}) {
     return {std::move(function), std::move(meaning)};

@@ -22,6 +22,14 @@
 /// Wraps a callable. `engine.idempotent(policy, args("request"), &charge)` returns an object that is called like
 /// `charge` and runs it once for each key. The object can also be called with a callback (`async`) or from a coroutine
 /// (`awaitable`).
+///
+/// The policy or the configuration must name the key. If equal arguments always mean a repeat, it is
+/// `all_parameters()`. Leave a last parameter `Execution&` out of `args`.
+///
+/// If the callable writes to a parameter `T&`, the new value is stored with the result, and a duplicate gets it in its
+/// own argument. The value before the call is part of the request. If `T` has no `Codec` and the callable has changed
+/// it, the duplicate gets "done-not-stored". `async`, `awaitable` and `batch` copy their arguments, so they return no
+/// outputs.
 namespace nebis {
 
 /// The names by which key expressions and the request hash refer to the arguments.
@@ -50,6 +58,8 @@ struct AbandonedAccess;
 
 /// Throws the exception for an answer that has no value: the handler's own for a fresh failure, `Rejected` for a
 /// replayed refusal, `RepeatSubmitException` for a refused duplicate, `OutcomeUnknown`, or `IdempotentException`.
+/// The last has the code "mismatch" for a used key with other arguments, the code "done-not-stored" for a result above
+/// `max-response-bytes`, and the kind `unavailable` if the store is down.
 [[noreturn]] void throw_for(const Answer& answer);
 
 /// The result of a call, if there is one, and the full answer.
@@ -136,6 +146,9 @@ public:
     Awaitable awaitable(Executor& executor, A... args) const { return Awaitable(*this, executor, Kept(args...)); }
 
     /// Begins and finishes many calls together, and returns their results in order.
+    /// Equal keys run once.
+    /// A batch waits for attempts on its keys in the same process. If batches and callback handlers share a thread
+    /// pool, keep one thread free of batches, or they can block until `lock-renew.max-expire-millis`.
     std::vector<Called<R>> batch(const std::vector<std::tuple<std::decay_t<A>...>>& calls) const {
         std::vector<BatchItem> items;
         items.reserve(calls.size());

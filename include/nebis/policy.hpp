@@ -31,6 +31,7 @@ enum class Mode : std::uint8_t {
 };
 
 /// When an `atomic` operation inserts its record.
+/// With `inside`, a concurrent duplicate waits for the handler's transaction, for up to `wait-millis`.
 enum class Claim : std::uint8_t {
     before,  ///< in a commit of its own, so that duplicates see PROCESSING immediately
     inside,  ///< in the handler's transaction, so that there is only one commit

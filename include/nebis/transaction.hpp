@@ -11,6 +11,12 @@
 
 /// Finishes a record in a transaction of the application's own database library. `nebis/pqxx.hpp`, `nebis/soci.hpp`
 /// and `nebis/drogon_orm.hpp` are built on this. See adapters/README.md.
+///
+/// - A connection to another database or schema than the records' is refused, and the body is rolled back.
+/// - A route that catches a failed statement and responds with a success gets 500, if the transaction is lost.
+/// - On PostgreSQL, the role and search path that the body sets also apply to its deferred triggers.
+/// - At SERIALIZABLE, PostgreSQL may see a conflict between the records of different keys. One request gets 503, and
+///   its retry runs.
 namespace nebis {
 
 /// Returns the UPDATE that finishes this attempt's record, with the operation's table, retention, size limit, sealing

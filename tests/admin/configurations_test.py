@@ -21,7 +21,8 @@ ASKING = {"gateway": {"upstream": "http://127.0.0.1:9",
 
 
 def texts():
-    for page in [ROOT / "README.md", *sorted((ROOT / "docs").rglob("*.md"))]:
+    notes = [ROOT / "drivers/README.md", *sorted((ROOT / "gateway").rglob("*.md"))]
+    for page in [ROOT / "README.md", *sorted((ROOT / "docs").rglob("*.md")), *notes]:
         for block in re.findall(r"```yaml\n(.*?)```", page.read_text(), re.DOTALL):
             yield page, textwrap.dedent(block)
     for folder in ("deploy", "examples"):

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The recipe in docs/gateway/guide.md blocks no key. RESTARTS sets the number of rolling restarts."""
+"""The recipe in gateway/upstream/README.md blocks no key. RESTARTS sets the number of rolling restarts."""
 import os
 import re
 import socket
@@ -11,7 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from support import ENVIRONMENT, HERE, GatewayTest, eventually, free_port, main, order
 
-GUIDE = (HERE.parents[1] / "docs/gateway/guide.md").read_text()
+GUIDE = (HERE.parents[1] / "gateway/upstream/README.md").read_text()
 RESTARTS = int(os.environ.get("RESTARTS", "1"))
 CLIENTS = 16
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The Envoy route in docs/gateway/guide.md, on a real Envoy with HTTP/2 clients. Envoy is installed from PyPI."""
+"""The Envoy route in gateway/proxy/README.md, on a real Envoy with HTTP/2 clients. Envoy is installed from PyPI."""
 import json
 import os
 import re
@@ -13,7 +13,7 @@ from support import HERE, GatewayTest, free_port, main, route
 from wire import Connection, Message, request
 
 VERSION = "1.40.2"
-GUIDE = (HERE.parents[1] / "docs/gateway/guide.md").read_text()
+GUIDE = (HERE.parents[1] / "gateway/proxy/README.md").read_text()
 FILTERS = "type.googleapis.com/envoy.extensions.filters."
 
 

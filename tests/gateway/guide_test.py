@@ -8,8 +8,8 @@ import socket
 from support import HERE, NEBIS, GatewayTest, eventually, free_port, main, order, route
 from wire import Connection, chunk, head, request
 
-PAGES = ["guide/gateway.md", "guide/gateway.zh.md", "reference/gateway.md"]
-GUIDE = "".join((HERE.parents[1] / "docs" / page).read_text() for page in PAGES)
+PAGES = ["docs/gateway/guide.md", "gateway/proxy/README.md"]
+GUIDE = "".join((HERE.parents[1] / page).read_text() for page in PAGES)
 
 
 def blocks(language):

@@ -112,7 +112,7 @@ class Init(GatewayTest):
         self.assertEqual(list(self.folder.iterdir()), [])
 
     def test_the_tutorial_shows_what_it_writes(self):
-        self.assertIn(self.init("cpp", "--print"), (HERE.parents[1] / "docs" / "tutorial.md").read_text())
+        self.assertIn(self.init("cpp", "--print"), (HERE.parents[1] / "docs/cpp/guide.md").read_text())
 
     def test_it_does_not_declare_that_no_method_returns_a_failure(self):
         settings = [line for line in self.init("spring", "--print").splitlines() if not line.startswith("#")]

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The nginx recipe of docs/gateway/guide.md, in front of PHP-FPM and of an HTTP service."""
+"""The nginx recipe of gateway/upstream/README.md, in front of PHP-FPM and of an HTTP service."""
 import os
 import re
 import shutil
@@ -7,7 +7,7 @@ import signal
 
 from support import HERE, GatewayTest, eventually, free_port, main, order
 
-GUIDE = (HERE.parents[1] / "docs/gateway/guide.md").read_text()
+GUIDE = (HERE.parents[1] / "gateway/upstream/README.md").read_text()
 SCRIPT = """<?php
 file_put_contents(__DIR__ . '/runs', getmypid() . "\\n", FILE_APPEND);
 while (file_exists(__DIR__ . '/hold')) usleep(10000);

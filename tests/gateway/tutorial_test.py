@@ -14,7 +14,7 @@ def examples(page: str, language: str) -> list[str]:
 
 class Pages(GatewayTest):
     def test_tutorial(self) -> None:
-        init, start, *lines = "".join(examples("gateway-tutorial.md", "sh")).splitlines()
+        init, start, *lines = "".join(examples("gateway/guide.md", "sh")).splitlines()
         self.assertEqual(self.run_program(NEBIS, *shlex.split(init)[1:]).returncode, 0)
         self.launch(*shlex.split(start)[2:], "--listen", "127.0.0.1:0")
         for command, expected in (line.split("  # ") for line in lines if line.startswith("curl")):
@@ -31,8 +31,9 @@ class Pages(GatewayTest):
 
     def test_configurations_have_no_warning(self) -> None:
         (self.folder / "secret").write_text("whsec_1")
-        pages = ["gateway-tutorial.md", "guide/webhooks.md", "guide/webhooks.zh.md", "reference/webhooks.md"]
-        for text in (text for page in pages for text in examples(page, "yaml")):
+        tutorial = examples("gateway/guide.md", "yaml")[0]
+        webhooks = examples("gateway/webhooks.md", "yaml") + examples("../gateway/callers/README.md", "yaml")
+        for text in [tutorial, *webhooks]:
             (self.folder / "nebis.yaml").write_text(re.sub(r"/run/secrets/\w+", "secret", text))
             result = self.run_program(NEBIS, "gateway", "-t", "--config", "nebis.yaml")
             self.assertEqual((result.returncode, result.stderr), (0, ""))
@@ -40,7 +41,7 @@ class Pages(GatewayTest):
     def test_client_retries_with_one_key(self) -> None:
         self.start()
         self.service.handler = lambda connection, message: connection.reply(429 if message.number == 1 else 201)
-        [code] = examples("guide/clients.md", "python")
+        [code] = examples("keys.md", "python")
         # Debian's python3-requests is installed for this interpreter.
         result = self.run_program("/usr/bin/python3", "-c", code.replace("http://127.0.0.1:8080", self.gateway.url))
         self.assertEqual(result.stdout, "201\n", result.stderr)
@@ -48,7 +49,7 @@ class Pages(GatewayTest):
 
     def test_client_keeps_its_back_off_during_an_outage(self) -> None:
         self.start(upstream=self.serve(listening=False).url)
-        [code] = examples("guide/clients.md", "python")
+        [code] = examples("keys.md", "python")
         code = "import time\ntime.sleep = print\n" + code.replace("http://127.0.0.1:8080", self.gateway.url)
         self.assertEqual(self.run_program("/usr/bin/python3", "-c", code).stdout.split(),
                          ["1.0", "2.0", "4.0", "8.0", "16.0", "502"])

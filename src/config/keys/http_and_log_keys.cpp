@@ -141,21 +141,23 @@ std::vector<Row> cors_and_log_rows() {
          .check = check_origin,
          .about =
              "Origins whose pages may call this server from a browser, such as `https://shop.example`, or `\"*\"` for "
-             "all. An empty list turns CORS off. CORS headers are generated for each request and never stored."},
+             "all. An empty list turns CORS off. CORS headers are generated for each request and never stored. "
+             "They replace those of a handler. Preflight requests are answered before any authentication."},
         {.path = "http.cors.allowed-headers",
          .field = [](T& t) -> Field { return &t.settings.http.cors.allowed_headers; },
          .kind = Kind::list,
          .max = 64,
          .check = check_header_name,
          .about = "Additional request headers that pages from the allowed origins may send, or `\"*\"` for all. "
-                  "`Content-Type`, `Authorization`, `Idempotency-Key` and the route's key header are always allowed."},
+                  "`Content-Type`, `Authorization`, `Idempotency-Key` and the route's key header are always allowed. "
+                  "List a `scope-header` here."},
         {.path = "http.cors.exposed-headers",
          .field = [](T& t) -> Field { return &t.settings.http.cors.exposed_headers; },
          .kind = Kind::list,
          .max = 64,
          .check = check_header_name,
-         .about = "Additional response headers that pages from the allowed origins may read. `Location` and the "
-                  "headers that Nebis sets are always exposed."},
+         .about = "Additional response headers that pages from the allowed origins may read. `Location`, `Link`, "
+                  "`Retry-After`, `X-Request-Id` and the headers that Nebis sets are always exposed."},
         {.path = "http.cors.allow-credentials",
          .field = [](T& t) -> Field { return &t.settings.http.cors.allow_credentials; },
          .kind = Kind::flag,

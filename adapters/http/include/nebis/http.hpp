@@ -167,6 +167,7 @@ struct ServerOptions {
     /// Empty: no page.
     std::string documentation_path = "/idempotency";
     /// Authenticates the caller. It runs on an I/O thread before any record is read, and must not block.
+    /// It runs for every route, including health and metrics.
     /// **Errors**: the code "forbidden" becomes 403, the kind `unavailable` becomes 503, and all others become 401.
     std::function<Result<std::optional<Principal>>(const Request&)> principal = {};
     std::optional<Presentation> presentation = {};  ///< if unset, made from the `http.*` settings
@@ -245,6 +246,27 @@ Handler handler_of(Fn fn) {
 /// names an operation, it is named after the route: "POST /orders/{id}/lines". Equivalent spellings of a path (`//`,
 /// `/./`, `%6F`, a trailing `/`) match the same route, and ambiguous ones (`;x=1`, `%2F`, `%00`, `..`) are refused.
 /// HEAD uses the GET route, and OPTIONS lists the allowed methods.
+///
+/// Every response has an `X-Request-Id`, and never the key. It has `Idempotency-Status: not-recorded` if the response
+/// is not recorded yet, and `unprotected` if the request ran without protection. Nebis removes that header and
+/// `Idempotency-Replayed` from a handler's reply.
+///
+/// Responses are not streamed, so return a link to large content. A compressed response is replayed compressed,
+/// whatever the duplicate accepts, so let the proxy compress. Handlers get the body as it was sent, so limit its size
+/// yourself if you decompress it.
+///
+/// Beside the limits of `ServerOptions`:
+/// - A trailer has the limits of a head, and a line of either may have 65,000 bytes. Above that: 431.
+/// - A chunk line may have 4,096 bytes, and all chunk extensions `http.max-header-bytes` more than the data. Above
+///   that: 400.
+/// - Of pipelined requests, 16 KiB are read ahead.
+/// - The rest of a refused body is discarded for up to `http.read-timeout-millis`, so that the client can read the
+///   refusal.
+/// - If memory runs out, only the connection that needed it closes.
+/// - A request whose head cannot be parsed is refused without CORS headers.
+///
+/// The engine's log gets exceptions on unprotected routes, failures of `principal`, and connections that fail or exceed
+/// `http.max-connections`. A line about a request has its route and `X-Request-Id`.
 ///
 /// **Errors**: adding a route throws `IdempotentException` (`misconfigured`) if the engine refuses the policy or the
 /// route exists.

@@ -50,6 +50,8 @@ inline boost::beast::http::response<boost::beast::http::string_body> to_message(
 }
 
 /// One protected route: its operation, handler and presentation. Create it once.
+/// For CORS, also pass it OPTIONS requests, and use its `cors()` for your other responses. Unlike `Server`, it does not
+/// check chunk framing.
 class Protected {
 public:
     /// `handler` is as for `Server::post`. The presentation comes from the engine's settings unless you pass one.

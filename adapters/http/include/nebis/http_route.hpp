@@ -22,6 +22,18 @@ struct Served {
 };
 
 /// A cheap handle; create it once for each route. **Threads**: safe. **Lifetime**: keeps its engine alive.
+///
+/// Nebis's own exceptions become problem responses. So do those in `final-exceptions`, and those that leave a request
+/// with steps unfinished. Any other goes to the server's exception handler. It holds the key, unless the route is
+/// `atomic` or lists it in `retryable-exceptions`. In a request with steps, a 5xx response counts as an exception, so a
+/// retry continues the request.
+///
+/// If a request is identified only by its content, a double click waits for the first request, unless
+/// `duplicate-handler` is set. It gets that response for five seconds. A later repeat of a success gets 409 "duplicate"
+/// until the record expires, because a replay could report a change that has been undone since. If users may order the
+/// same thing again, set `record-expire-millis: 5000` for the operation. A repeat is also refused if its caller has
+/// sent a different request in between. Nebis needs the admin tables to see that; without them, it replays for one
+/// second only. `Server` and Beast have the same rules, but a double click waits only with `duplicate-handler: wait`.
 class Route {
 public:
     /// Registers the operation, and reads the `http.*` settings. The route has `Presentation::rolls_back_errors`.
@@ -113,6 +125,7 @@ struct FormPart {
 void set_form(Request& request, const std::vector<FormPart>& parts);
 
 /// Sets the authenticated caller. A text is the user's name; an empty one means that there is none.
+/// The users 0 and -1 usually mean a guest, so Nebis compares their senders too.
 void set_caller(Request& request, Principal caller);
 void set_caller(Request& request, std::string name);
 void set_caller(Request& request, std::integral auto id) { set_caller(request, std::to_string(id)); }

@@ -9,6 +9,23 @@
 
 /// Protects a route of Drogon: `app().registerHandler("/orders", nebis::drogon::protect(engine, policy, handler))`.
 /// Nebis never blocks the event loop. Link `Nebis::http`.
+///
+/// - A handler that returns its response runs on one of 64 threads. A body for libpqxx or SOCI must be of that kind.
+/// - Nebis cannot catch an exception in a callback of your own, and it can end the process. Catch it there, and respond
+///   with an error status.
+/// - A key names a path parameter as `#parameters['id']`, or by position as `#parameters['1']`.
+/// - To call a wrapped function on the loop, write `co_await pay.awaitable(executor(), order)`. For a step, write
+///   `co_await step.of(execution).awaitable(executor(), order)`.
+/// - If Drogon's exception handler responds with a 4xx that would be stored, that is replayed. The key is held instead
+///   after a time-out, a lost connection or one of the `unknown-exceptions`. That replay is also off if the route has
+///   an exception classifier, or an `on-unknown` other than `hold`.
+///
+/// Without the plug-in, open the engine yourself, and start Drogon with `run(engine)`. It refuses the two settings that
+/// fork. If you handle signals yourself, call `drain(engine)` on a thread of your own before `app().quit()`.
+///
+/// Those routes use the path as it was sent, so key them by `#parameters` and not by `#path`. Moving one to the plug-in
+/// affects clients that spell its path differently from the route. Their retries are then mismatches, or run again if
+/// the key is the path or the whole content.
 namespace nebis::drogon {
 
 /// This thread's event loop, for `async` and `awaitable`. A function that blocks runs in a thread pool instead.
@@ -16,6 +33,7 @@ inline Executor& executor() { return detail::Loop::current(); }
 
 /// Says which responses with a status below 400 report a failure, such as `{"code": 410}`. They roll an `atomic`
 /// handler back, so that its retry runs. Call this before `app().run()`. The callback runs on the responding thread.
+/// They also fail a request with steps. Any other handler may have had its effect, so its response is stored.
 inline void identify_failures(std::function<bool(const ::drogon::HttpResponsePtr&)> is_failure) {
     detail::is_failure = std::move(is_failure);
 }

@@ -8,6 +8,26 @@
 #include <drogon/orm/DbClient.h>
 
 /// Commits a record in a transaction of Drogon's ORM, without holding a thread.
+///
+/// - The transaction takes a connection at its first statement. Nebis waits up to ten seconds for a connection, and for
+///   each of its own statements.
+/// - Nebis commits after you respond, and then sends the response. What you write after the response is not protected,
+///   and may run in another transaction.
+/// - Handlers may block their loop with `execSqlSync` or `future.get()`, except with a fast client.
+/// - The commit callback gets `true` after the commit, and `false` if the commit fails or Nebis rolls back.
+/// - A handler may call `tx->rollback()` before it responds. The client gets its response, and a retry runs. After a
+///   response that is no failure, a rollback races with the commit: either the client gets 500 or 503, or the writes
+///   stay and Nebis logs an error.
+/// - In a request with steps, make the transaction a step too.
+/// - On PostgreSQL, the body may begin with `SET TRANSACTION ISOLATION LEVEL`.
+/// - On MariaDB and MySQL, run no COMMIT or DDL in the body. Nebis cannot prevent them there.
+/// - Drogon before 1.9.12 can abort the process when a transaction loses its connection to MariaDB.
+///
+/// Nebis rolls back a handler that seems stuck, logs an error, and responds with 500. A handler seems stuck if it runs
+/// no statement, and one of these holds:
+/// - It has set a commit callback, and has not responded for three seconds. So set that callback after any slow work.
+/// - Its client has had no free connection for ten seconds. The handler may be waiting for one, through
+///   `app().getDbClient()`. A client's shorter `timeout` ends that wait first.
 namespace nebis::drogon {
 
 using Transaction = std::shared_ptr<::drogon::orm::Transaction>;

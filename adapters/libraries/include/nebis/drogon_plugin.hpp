@@ -13,10 +13,23 @@
 namespace nebis::drogon {
 
 /// Opens the engine after Drogon has forked, and drains it before Drogon quits. See docs/cpp/servers.md.
+///
+/// Its `config` takes `file` (default "nebis.yaml"), `db_client` (default "default") and `is_fast` (default false). The
+/// last two name the client of the methods that take a transaction. For another client, or for a function, use
+/// `protect` below.
+///
+/// It normalizes integers and the spelling of the path, so "/Pay/007" is a retry of "/pay/7". A key rule that cannot
+/// work for its route, or a database client that is missing or uses SQLite, stops the start with an error.
+///
+/// On SIGTERM or SIGINT, new protected requests get 503, and the running ones have `limits.drain-timeout-millis` to
+/// end. The signal then goes to your handler or Drogon's. If Drogon's main loop stays blocked for that time again, and
+/// at least ten seconds, the process exits with status 1.
 class Plugin final : public ::drogon::Plugin<Plugin> {
 public:
     /// `caller(request)` returns the authenticated user's name or number, or an `http::Principal`. It runs after the
     /// filters, and must not block. Call this before `app().run()`.
+    /// With sessions, return `request->session()->getOptional<int>("user")`. Without a user, a client that gets its
+    /// session cookie between two tries counts as another sender.
     template <class Caller>
     static void identify_callers(Caller caller) {
         set_caller = detail::caller_setter(std::move(caller));

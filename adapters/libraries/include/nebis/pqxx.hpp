@@ -89,6 +89,8 @@ private:
 /// Binds a body to a database. It gets a `pqxx::work&` after its own parameters, and must not commit it.
 /// `pool()` returns a pointer, smart pointer or lease, whose `*` is an idle connection. Nebis destroys it after the
 /// transaction. It is called from many threads at once.
+/// The body may also take `pqxx::transaction_base&`. The server refuses its own commit. A third argument, such as
+/// `Isolation::serializable`, sets the isolation level.
 template <class Pool, class Body>
 Atomic<::pqxx::work&, Body> atomic(Pool pool, Body body, Isolation isolation = Isolation::session) {
     static_assert(

@@ -10,6 +10,10 @@
 #include <mutex>
 
 /// Commits a record in a transaction of SOCI, on PostgreSQL, MariaDB or MySQL.
+///
+/// On MariaDB and MySQL, it is an XA transaction, which the body cannot end. Galera does not support that. On
+/// PostgreSQL, a body that ends its transaction holds the key, because its later writes may be committed. Nebis cannot
+/// notice this if the process dies first.
 namespace nebis::soci {
 
 struct Options {
@@ -138,6 +142,8 @@ Atomic<::soci::session&, Body> atomic(Pool pool, Body body, Isolation isolation 
 
 /// The same for SOCI's own pool, which must outlive the calls. An attempt waits up to five seconds for a session, and
 /// reconnects one that has lost its server. Without `set_up`, it fails if the new session has other settings.
+/// The request then gets 503. On PostgreSQL, Nebis compares the role and the built-in settings. On MariaDB and MySQL,
+/// it compares the database, SQL mode, time zone, collation and autocommit. It cannot see your own variables.
 template <class Body>
 Atomic<::soci::session&, Body> atomic(::soci::connection_pool& pool, Body body, Options options = {}) {
     const auto lender = std::make_shared<detail::Lender>(pool, std::move(options.set_up));

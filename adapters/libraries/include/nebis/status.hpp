@@ -7,6 +7,8 @@
 
 /// `absl::Status`, `absl::StatusOr` and `grpc::Status` for `nebis::fallible`. They are recognized by their members, so
 /// this header needs neither library.
+/// Nebis's own errors are returned too: "in-progress" as ABORTED, "outcome-unknown" as UNKNOWN, and "mismatch" as
+/// INVALID_ARGUMENT.
 namespace nebis {
 namespace detail {
 
