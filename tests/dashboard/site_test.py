@@ -25,8 +25,8 @@ class Site(PageTest):
 
     def test_diagrams_fit_a_phone(self):
         self.resize(400, 800)
-        self.show("docs/concepts.html")
-        eventually(lambda: self.count("div.mermaid") == 4, "the diagrams")
+        self.show("proof/explorer/states.html")
+        eventually(lambda: self.count("div.mermaid") == 1, "the diagram")
         self.assertLessEqual(self.browser.script("return document.documentElement.scrollWidth"), 400)
 
     def test_a_runbook_keeps_its_numbers(self):
