@@ -2,7 +2,7 @@ cmake_minimum_required(VERSION 4.4)
 if(NEBIS_COMPILERS)
     include(cmake/NebisCompiler.cmake)
 endif()
-project(Nebis VERSION 0.8.0 LANGUAGES CXX
+project(Nebis VERSION 0.9.0 LANGUAGES CXX
         DESCRIPTION "Makes requests idempotent: one key, one effect, one answer")
 
 include(GNUInstallDirs)

@@ -50,7 +50,7 @@ spec:
       initContainers:
         # Creates or upgrades the tables. With a wrong address or password it fails, so a roll-out keeps the old pods.
         - name: nebis-migrate
-          image: &image example.com/nebis:0.8.0
+          image: &image example.com/nebis:0.9.0
           args: [migrate, up, --config, /etc/nebis/nebis.yaml]
           resources: &resources
             requests: {cpu: 100m, memory: 256Mi}

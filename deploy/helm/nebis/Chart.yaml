@@ -1,5 +1,5 @@
 apiVersion: v2
 name: nebis
 description: A service with the Nebis gateway in each pod
-version: 0.8.0
+version: 0.9.0
 kubeVersion: ">=1.29.0-0"

@@ -5,7 +5,7 @@
   <parent>
     <groupId>io.nebis</groupId>
     <artifactId>nebis-parent</artifactId>
-    <version>0.8.0</version>
+    <version>0.9.0</version>
     <relativePath>../../../bindings/java</relativePath>
   </parent>
 
