@@ -51,10 +51,9 @@ std::vector<DriverKey> listener_keys() {
         list_key("trusted-proxies", "",
                  "Addresses and networks, such as `10.0.0.0/8`, whose forwarding headers and `trusted-header` "
                  "identities are believed."),
-        list_key(
-            "upgrades", "websocket",
-            "The protocols to which an unprotected request may upgrade. `Upgrade` headers for others are removed. "
-            "`h2c` is not allowed, because requests inside that tunnel would bypass the routes."),
+        list_key("upgrades", "websocket",
+                 "The protocols to which an unprotected request may upgrade. `Upgrade` headers for others are removed. "
+                 "`h2c` is not allowed, because requests inside that tunnel would bypass the routes."),
         key(Kind::secret, "credential-secret", "",
             "The HMAC key for the stored digests of credentials. Set it if credentials can be guessed, as passwords "
             "can. It must be the same on all instances.",

@@ -122,10 +122,9 @@ Result<std::optional<protocol::LockHolder>> ask_for_lock_holder(ServerFamily fam
     const bool postgres = family == ServerFamily::postgres;
     const auto idle = query(postgres ? postgres_idle_transactions(table) : mysql_idle_transactions, deadline);
     if (!idle && !postgres)
-        return Error(
-            idle.error().kind(), idle.error().message(), idle.error().detail(),
-            "\"A lost client locks a record\" in docs/operate/deploy.md shows how to find the transaction; "
-            "with the PROCESS privilege, Nebis lists the candidates");
+        return Error(idle.error().kind(), idle.error().message(), idle.error().detail(),
+                     "\"A lost client locks a record\" in docs/operate/deploy.md shows how to find the transaction; "
+                     "with the PROCESS privilege, Nebis lists the candidates");
     if (!idle) return idle.error();
     if (idle->empty()) return std::optional<protocol::LockHolder>();
     // InnoDB shows who holds a row's lock only while a statement waits for it, which would block neighbouring keys.
