@@ -166,7 +166,7 @@ private:
 };
 
 // Prints one member per line, so that diffs are readable.
-void print(std::string& out, const json::value& value, std::size_t depth) {
+void print_json(std::string& out, const json::value& value, std::size_t depth) {
     const auto indent = [&](std::size_t by) { return "\n" + std::string(2 * by, ' '); };
     const auto* object = value.if_object();
     if (!object || object->empty()) {
@@ -177,7 +177,7 @@ void print(std::string& out, const json::value& value, std::size_t depth) {
     bool first = true;
     for (const auto& [key, member] : *object) {
         out += (first ? "" : ",") + indent(depth + 1) + json::serialize(json::string(key)) + ": ";
-        print(out, member, depth + 1);
+        print_json(out, member, depth + 1);
         first = false;
     }
     out += indent(depth) + '}';
@@ -199,7 +199,7 @@ std::string json_schema(const Drivers& drivers) {
         json::object{{"$ref", "#/$defs/settings/properties/defaults"}};
     root["$defs"] = json::object{{"settings", Maker(drivers).of_slot(KeyTree(&drivers).root(), "")}};
     std::string out;
-    print(out, root, 0);
+    print_json(out, root, 0);
     return out + "\n";
 }
 

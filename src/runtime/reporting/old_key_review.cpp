@@ -102,7 +102,7 @@ bool review_old_keys(OperationState& operation, const OldKeyPeriod& noted) {
         own.has_content_keys = own.has_content_keys || noted.has_content_keys;
     }
     if (operation.old_keys.take_use() || is_of_other_keys) {
-        own.before = std::max(own.before + 1, store_time(operation) + unheard_time.count());
+        own.before = std::max<StoreMillis>(own.before + 1, store_time(operation) + unheard_time.count());
         own.has_ended = false;
     }
     if (is_of_other_keys && !rules.has_older_forms && !own.has_content_keys)
