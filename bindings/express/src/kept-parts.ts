@@ -12,10 +12,17 @@ const TEXT_MEMBER = /"([\w-]{3,24})"(\s*:\s*)"(?!\**")[^"\\]*(?:\\.[^"\\]*)*"/g;
 /** What the gateway has said about an attempt. */
 export type Run = Pick<Message, "attempt" | "omitted" | "secrets">;
 
+/** The gateway sends the same names with each request. */
+let lastSearch: { list: string; pattern: RegExp } | undefined;
+
 /** One search for the names is much faster than a look at each member, and most responses have no secret. */
 function mayHaveSecret(text: string, secrets: string[]): boolean {
-  const names = secrets.filter((name) => /^[a-z0-9]*$/.test(name)).map((name) => name.replace(/./g, "$&[_-]*"));
-  return new RegExp(`"[_-]*(?:${names.join("|")})"`, "i").test(text);
+  const list = secrets.join();
+  if (lastSearch?.list !== list) {
+    const names = secrets.filter((name) => /^[a-z0-9]*$/.test(name)).map((name) => name.replace(/./g, "$&[_-]*"));
+    lastSearch = { list, pattern: new RegExp(`"[_-]*(?:${names.join("|")})"`, "i") };
+  }
+  return lastSearch.pattern.test(text);
 }
 
 /** A failure keeps its body with asterisks, because a bare status would tell its retry that it is done. */
