@@ -16,7 +16,7 @@ if(TARGET nebis)
     nebis_script_test(receipts.day COMMAND ${day} --short --only deadlock error-after-commit worker-killed gateway-killed
                       LABELS integration TIMEOUT 900 ENVIRONMENT ${environment} TIER 2)
     nebis_script_test(receipts.day_long COMMAND ${day} LABELS integration long TIMEOUT 1800 ENVIRONMENT ${environment})
-    foreach(release IN ITEMS 0.6.0 0.7.0)
+    foreach(release IN ITEMS 0.6.0 0.7.0 0.9.0)
         nebis_script_test(compat.${release}.receipts
             COMMAND "${Nebis_SOURCE_DIR}/tests/compat/run" $<TARGET_FILE_DIR:nebis> ${release} receipts
             LABELS integration TIMEOUT 900 ENVIRONMENT ${environment} TIER 2)

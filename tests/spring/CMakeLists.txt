@@ -123,7 +123,7 @@ set_tests_properties(spring.portable_library PROPERTIES FIXTURES_SETUP portable)
 set_tests_properties(spring.dashboard PROPERTIES FIXTURES_REQUIRED java)
 set_tests_properties(spring.dashboard_portable PROPERTIES FIXTURES_REQUIRED "java;portable")
 
-foreach(release IN ITEMS 0.4.0 0.5.0 0.6.0 0.7.0 0.8.0)
+foreach(release IN ITEMS 0.4.0 0.5.0 0.6.0 0.7.0 0.8.0 0.9.0)
     nebis_script_test(compat.${release}.spring COMMAND "${Nebis_SOURCE_DIR}/tests/compat/run" $<TARGET_FILE_DIR:nebis> ${release} spring
         NEEDS nebis_jni LABELS integration TIMEOUT 300)
     set_tests_properties(compat.${release}.spring PROPERTIES FIXTURES_REQUIRED java)
