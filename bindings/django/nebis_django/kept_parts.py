@@ -9,6 +9,8 @@ from django.http import HttpResponseBase
 
 MAX_BODY_BYTES = 1 << 20
 MAX_HEADER_BYTES = 32 << 10
+# With a digest of the whole body, a masked copy would let a reader try passwords.
+BODY_DIGESTS = {"etag", "content-md5", "digest", "content-digest", "repr-digest"}
 TEXT_MEMBER = re.compile(rb'"([\w-]{3,24})"(\s*:\s*)"(?!\**")[^"\\]*(?:\\.[^"\\]*)*"')
 
 
@@ -45,5 +47,7 @@ def kept_parts(response: HttpResponseBase, omissions: Omissions) -> tuple[list[t
     body = getattr(response, "content", None)
     if body is None or len(body) > MAX_BODY_BYTES or sum(len(a) + len(b) for a, b in headers) > MAX_HEADER_BYTES:
         return [], None
-    body = kept_body(response, body, omissions.secrets)
-    return [] if body is None else headers, body
+    kept = kept_body(response, body, omissions.secrets)
+    if kept != body:
+        headers = [(name, value) for name, value in headers if name.lower() not in BODY_DIGESTS]
+    return [] if kept is None else headers, kept

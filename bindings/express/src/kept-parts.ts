@@ -7,6 +7,8 @@ import type { Message } from "./wire";
 const MAX_BODY_BYTES = 1 << 20;
 const MAX_HEADER_BYTES = 32 << 10;
 const MAX_INFLATED_BYTES = 16 << 20;
+/** With a digest of the whole body, a masked copy would let a reader try passwords. */
+const BODY_DIGEST = /^(etag|content-md5|(content-|repr-)?digest)$/i;
 const TEXT_MEMBER = /"([\w-]{3,24})"(\s*:\s*)"(?!\**")[^"\\]*(?:\\.[^"\\]*)*"/g;
 
 /** What the gateway has said about an attempt. */
@@ -52,5 +54,6 @@ export function keptParts(content: Content, { omitted, secrets }: Run): unknown[
     .flatMap(([name, values]) => [values].flat().map((value) => [name, String(value)]));
   const fits = content.body.length <= MAX_BODY_BYTES && pairs.flat().join("").length <= MAX_HEADER_BYTES;
   const body = fits ? keptBody(content, secrets) : null;
-  return [content.status, JSON.stringify(body ? pairs : []), body];
+  const kept = body === content.body ? pairs : pairs.filter(([name]) => !BODY_DIGEST.test(String(name)));
+  return [content.status, JSON.stringify(body ? kept : []), body];
 }

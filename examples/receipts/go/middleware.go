@@ -230,6 +230,9 @@ func (h *heldResponse) release(complete bool) {
 	_, h.err = h.out.Write(h.body)
 }
 
+// With a digest of the whole body, a masked copy would let a reader try passwords.
+var bodyDigest = regexp.MustCompile(`(?i)^(etag|content-md5|(content-|repr-)?digest)$`)
+
 var textMember = regexp.MustCompile(`"([\w-]{3,24})"\s*:\s*"((?:[^"\\]|\\.)*)"`)
 
 // maskedBody returns the body with asterisks for its secrets, and whether it has one.
@@ -253,9 +256,10 @@ func (h *heldResponse) end(complete bool) (ack string, err error) {
 	if h.status >= 500 {
 		return "rolled-back", h.tx.Rollback()
 	}
+	body, hasSecret := h.maskedBody()
 	pairs, size := [][2]string{}, 0
 	for name, values := range h.final {
-		if h.omitted[strings.ToLower(name)] {
+		if h.omitted[strings.ToLower(name)] || (hasSecret && bodyDigest.MatchString(name)) {
 			continue
 		}
 		for _, value := range values {
@@ -264,7 +268,6 @@ func (h *heldResponse) end(complete bool) (ack string, err error) {
 		}
 	}
 	kept := receipt{Status: h.status, Headers: []byte("[]")}
-	body, hasSecret := h.maskedBody()
 	if complete && size <= maxHeaders && (!hasSecret || h.status >= 400) {
 		kept.Headers, _ = json.Marshal(pairs) // Strings always encode.
 		kept.Body = append([]byte{}, body...) // An empty body is not nil.

@@ -17,6 +17,8 @@ using base::secret_names;
 
 constexpr std::size_t longest_secret_name = 24;
 constexpr std::size_t most_inflated_bytes = std::size_t{16} * 1024 * 1024;
+/// With a digest of the whole body, the stored rest of it would let a reader try passwords.
+constexpr std::string_view body_digests[] = {"ETag", "Content-MD5", "Digest", "Content-Digest", "Repr-Digest"};
 constexpr std::string_view json_blanks = " \t\r\n";
 /// The Spring starter's mark on a value that it has stored by its fields. Its maps are lists of keys and values.
 constexpr std::string_view java_fields_mark = "fields:";
@@ -133,6 +135,9 @@ std::optional<Response> without_secrets(const Response& response) {
     Response masked = response;
     std::erase_if(masked.headers, is_secret_java_field);
     if (!in_body) return masked;
+    for (const std::string_view name : body_digests)
+        std::erase_if(masked.headers,
+                      [name](const Header& header) { return base::equal_ignoring_case(header.name, name); });
     if (inflated) {
         masked.body = *std::move(inflated);
         std::erase_if(masked.headers, [](const Header& header) {

@@ -71,6 +71,13 @@ TEST_F(StoredSecrets, with_sealing_it_is_replayed) {
     EXPECT_EQ(rows_in_clear(), "0");
 }
 
+TEST_F(StoredSecrets, a_masked_failure_keeps_no_digest_of_its_body) {
+    const Response failure{422, {{"etag", "W/1"}, {"Content-Digest", "sha-256=:AA==:"}, {"Link", "a"}}, login, false};
+    const std::vector<Header> kept = payload::without_secrets(failure).value().headers;
+    ASSERT_EQ(kept.size(), 1U);
+    EXPECT_EQ(kept.front().name, "Link");
+}
+
 TEST_F(StoredSecrets, a_failure_that_quotes_a_password_stays_a_failure) {
     const Engine engine = engine_with("store-request: true");
     const Operation pay = engine.operation(policy_of("pay")).value();
