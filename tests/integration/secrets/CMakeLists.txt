@@ -4,6 +4,7 @@ target_include_directories(nebis-find-secrets PRIVATE "${Nebis_SOURCE_DIR}/tests
 # The search fails unless it finds the bait. In tier 2, a case of planted_test.cpp prints it.
 nebis_script_test(secrets.bait_in_tier1 COMMAND nebis-find-secrets --print-bait LABELS integration TIER 1)
 nebis_script_test(secrets.bait_in_tier3 COMMAND nebis-find-secrets --print-bait LABELS integration TIER 3)
+nebis_script_test(secrets.bait_in_slow COMMAND nebis-find-secrets --print-bait LABELS integration TIER 2)  # slow.txt
 
 # What a refusal tells of the first request by the time that it takes.
 nebis_test(guesses_test SOURCES guesses_servers_test.cpp

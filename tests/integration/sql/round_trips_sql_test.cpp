@@ -124,6 +124,7 @@ TEST_P(RoundTrips, simultaneous_copies_share_a_series_until_another_request_come
     const Operation form = engine.operation({.operation = "form", .key = header("Key")}).value();
     const auto series_of = [&](const std::string& key) {
         std::vector<std::future<std::uint64_t>> copies;
+        copies.reserve(3);
         for (int i = 0; i < 3; ++i)
             copies.push_back(std::async(std::launch::async,
                                         [&] { return base::note_request(engine, form, request_of(key)).value(); }));
