@@ -110,7 +110,7 @@ struct Evidence {
         trace([&] { return "FAULT of " + std::string(trace_id) + lasting(from, until); });
         of(trace_id).faults.push_back({wall_micros(from), wall_micros(until)});
     }
-    /// An instance asked it for something, and had no answer in the time that it gave.
+    /// An instance asked it for something, and had no answer in the time that it gave. For `world`, the store was down.
     void store_was_silent(Node node, Nanos from, Nanos until) {
         trace([&] { return "no word from the store for " + std::to_string((until - from) / micro) + " µs"; });
         circumstances.store_silent.push_back({wall_micros(from), wall_micros(until), node});

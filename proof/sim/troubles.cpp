@@ -35,6 +35,13 @@ private:
     const Nanos begin_, end_;
 };
 
+void take_store_down(World& world, Nanos lasts) {
+    Schedule& schedule = Schedule::the();
+    world.evidence.store_was_silent(sim::world, schedule.now(), schedule.now() + lasts);
+    world.to_store.down(true);
+    schedule.after(lasts, [&world] { world.to_store.down(false); });
+}
+
 }  // namespace
 
 void make_trouble(World& world, Fleet& fleet, Clients& clients, Nanos end) {
@@ -72,9 +79,8 @@ void make_trouble(World& world, Fleet& fleet, Clients& clients, Nanos end) {
     diary.enter("store outages", plan.store_outages, [&](Nanos lasts, Dice) {
         evidence.struck(Trouble::store_down);
         trace([&] { return "STORE down for " + std::to_string(lasts / milli) + " ms"; });
-        world.to_store.down(true);
+        take_store_down(world, lasts);
         world.records.roll_back_all();
-        schedule.after(lasts, [&world] { world.to_store.down(false); });
     });
     diary.enter("slow stores", plan.slow_stores, [&](Nanos lasts, Dice dice) {
         evidence.struck(Trouble::store_slow);
@@ -125,9 +131,8 @@ void make_trouble(World& world, Fleet& fleet, Clients& clients, Nanos end) {
     diary.enter("failovers", plan.failovers, [&](Nanos lasts, Dice) {
         evidence.struck(Trouble::store_forgot);
         trace([&] { return "STORE fails over, away for " + std::to_string(lasts / milli) + " ms"; });
-        world.to_store.down(true);
+        take_store_down(world, lasts);
         world.records.forget(plan.replica_lag * milli);
-        schedule.after(lasts, [&world] { world.to_store.down(false); });
     });
     diary.enter("reconfigurations", plan.reconfigurations, [&](Nanos, Dice dice) {
         const std::size_t place = dice.below(fleet.size());

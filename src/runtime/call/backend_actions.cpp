@@ -385,14 +385,16 @@ Call::Next Call::find(const Action& action) {
 
 protocol::Event Call::found(Result<FindOutcome> outcome) {
     if (!outcome) return failed(Event::Kind::find_failed, std::move(outcome).error());
-    if (auto error = outcome->record ? hash_.check_steps(*outcome->record) : std::nullopt)
+    // After the answer, a read only looks for a claim of ours. Another attempt's record need not be comparable.
+    const bool compares = outcome->record && !machine_.answered();
+    if (auto error = compares ? hash_.check_steps(*outcome->record) : std::nullopt)
         return failed(Event::Kind::find_failed, *std::move(error));
-    if (outcome->record && !hash_.make_comparable(outcome->record->request_hash))
+    if (compares && !hash_.make_comparable(outcome->record->request_hash))
         return failed(Event::Kind::find_failed,
                       Error(ErrorKind::unavailable, "this version of Nebis does not know the record's hash scheme"));
     Event event = make_event(Event::Kind::found, !ctx_.store().direct());
     event.row = view(outcome->record, outcome->now);
-    if (outcome->record && ctx_.request && !event.row.ours && hash_.differs_in_steps(*outcome->record))
+    if (compares && ctx_.request && !event.row.ours && hash_.differs_in_steps(*outcome->record))
         if (auto error = hash_.reset()) return failed(Event::Kind::find_failed, *std::move(error));
     // The holder of the lock is about to resume it.
     if (outcome->record && resume_.is_unfinished(*outcome->record, outcome->now))
