@@ -3,16 +3,21 @@ package io.nebis.bridge;
 
 import static io.nebis.bridge.Shop.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatException;
 
 import io.nebis.spring.Idempotent;
+import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
+import jdk.jfr.Recording;
+import jdk.jfr.consumer.RecordingFile;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -53,6 +58,12 @@ class TripsTest {
         @Transactional
         @Idempotent(bizType = "book", effects = "database", keyExpression = "#p0", scope = "public")
         public void book(String entry) {
+            unprotected(entry);
+        }
+
+        @Transactional
+        @Idempotent(bizType = "bookForCaller", effects = "database", keyExpression = "#p0", scope = "caller")
+        public void bookForCaller(String entry) {
             unprotected(entry);
         }
     }
@@ -216,6 +227,33 @@ class TripsTest {
             ledger.book(entry);
             assertThat(observer.queryForObject(writers, Long.class)).isEqualTo(before + 2);
         });
+    }
+
+    /** The JVM does not remember that a class is missing, so each such search reads the whole class path. */
+    @Test
+    void aRequestAndItsRepeatSearchForNoMissingClass(@TempDir Path folder) throws Exception {
+        Ledger ledger = start("postgres", "nebis.idempotent.lock.driver=none");
+        Runnable requests = () -> {
+            for (Consumer<String> method : List.<Consumer<String>>of(ledger::book, ledger::bookForCaller,
+                    context.getBean(Counter.class)::count)) {
+                String entry = Shop.unique();
+                method.accept(entry);
+                method.accept(entry);
+            }
+        };
+        requests.run();
+        Path file = folder.resolve("exceptions.jfr");
+        try (Recording recording = new Recording()) {
+            recording.enable("jdk.JavaExceptionThrow");
+            recording.start();
+            requests.run();
+            assertThatException().isThrownBy(() -> Class.forName("Control"));
+            recording.dump(file);
+        }
+        assertThat(RecordingFile.readAllEvents(file))
+                .filteredOn(event -> event.getThread().getJavaThreadId() == Thread.currentThread().threadId())
+                .filteredOn(event -> event.getClass("thrownClass").getName().endsWith("ClassNotFoundException"))
+                .extracting(event -> event.getString("message")).containsOnly("Control");
     }
 
     @ParameterizedTest

@@ -32,6 +32,8 @@ public final class Callers implements IdempotentCallerResolver {
 
     private static final List<String> REMOTE_SERVICES =
             List.of("io.grpc.BindableService", "org.apache.dubbo.config.spring.ServiceBean");
+    private static final boolean HAS_SHIRO =
+            ClassUtils.isPresent("org.apache.shiro.SecurityUtils", Callers.class.getClassLoader());
 
     private final ConfigurableBeanFactory beans;
     private final IdempotentCallerResolver bean;
@@ -52,8 +54,7 @@ public final class Callers implements IdempotentCallerResolver {
 
     /** Returns whether the application has a way to log users in. */
     public boolean hasUsers() {
-        return bean != null || SaTokenLogin.AVAILABLE
-                || ClassUtils.isPresent("org.apache.shiro.SecurityUtils", Callers.class.getClassLoader());
+        return bean != null || SaTokenLogin.AVAILABLE || HAS_SHIRO;
     }
 
     /** Returns whether a scope lacks the user or tenant that the application's requests would give it. */

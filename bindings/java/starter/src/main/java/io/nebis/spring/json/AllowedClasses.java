@@ -30,6 +30,12 @@ final class AllowedClasses {
             "com.baomidou.mybatisplus.core.metadata.OrderItem", "com.github.pagehelper.Page",
             "com.github.pagehelper.PageInfo", "com.github.pagehelper.PageSerializable",
             "com.alibaba.fastjson2.JSONObject", "com.alibaba.fastjson2.JSONArray");
+    private static final ClassValue<String> ORGANIZATIONS = new ClassValue<>() {
+        @Override
+        protected String computeValue(Class<?> type) {
+            return organization(type.getPackageName());
+        }
+    };
 
     private final Set<String> organizations = ConcurrentHashMap.newKeySet();
 
@@ -49,7 +55,7 @@ final class AllowedClasses {
     }
 
     boolean isApplication(Class<?> type) {
-        String organization = organization(type.getPackageName());
+        String organization = ORGANIZATIONS.get(type);
         return !Supertypes.isJdk(type) && !"io.nebis.jni".equals(type.getPackageName())
                 && (organizations.contains(organization) || organizations.contains(organization.split("\\.")[0]));
     }
@@ -71,7 +77,7 @@ final class AllowedClasses {
             return;
         }
         boolean declared = type == slot.declared || isApplication(slot.declared) || !Supertypes.isJdk(slot.declared)
-                && organization(type.getPackageName()).equals(organization(slot.declared.getPackageName()));
+                && ORGANIZATIONS.get(type).equals(ORGANIZATIONS.get(slot.declared));
         if (chosenByRecord || !declared) {
             throw new UnsupportedValueException(type, "is neither declared nor a data class of the application");
         }

@@ -57,6 +57,13 @@ public final class ArgumentSnapshot {
         }
     };
 
+    private static final ClassValue<Boolean> HAS_SUBSTITUTE = new ClassValue<>() {
+        @Override
+        protected Boolean computeValue(Class<?> type) {
+            return ArgumentSubstitutes.substitute(type, FieldJson.JSON) != null;
+        }
+    };
+
     /** Says how the objects of a class are read, so that the class is examined only once. */
     private enum Form { IMMUTABLE, SCALAR, LAZY, LEFT_OUT, OPTIONAL, TREE, SET, MAP, SEQUENCE, OBJECT }
 
@@ -345,7 +352,7 @@ public final class ArgumentSnapshot {
 
     /** A library's class without {@code equals} is a service, such as a client, whose fields change by themselves. */
     private static boolean isValueClass(Class<?> type, FieldJson json) {
-        return ArgumentSubstitutes.substitute(type, FieldJson.JSON) == null && (json.isApplication(type)
+        return !HAS_SUBSTITUTE.get(type) && (json.isApplication(type)
                 || ReflectionUtils.findMethod(type, "equals", Object.class).getDeclaringClass() != Object.class);
     }
 
