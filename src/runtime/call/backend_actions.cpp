@@ -334,7 +334,7 @@ void Call::apply_begin(Event& event, BeginOutcome& outcome) {
         case Kind::in_progress: metrics.conflicts[telemetry::ConflictState::processing].add(); break;
         case Kind::unknown: metrics.conflicts[telemetry::ConflictState::unknown].add(); break;
         case Kind::finished:
-            if (const auto& record = answers_.record())
+            if (const Record* const record = answers_.record())
                 metrics.conflicts[static_cast<telemetry::ConflictState>(record->status)].add();
             break;
         case Kind::late:

@@ -358,7 +358,7 @@ Call::Next Call::ask_resolver(const Action& action) {
         Event event = make_event(Event::Kind::resolved);
         event.resolution = Resolution::Kind::dont_know;
         try {
-            event.resolution = runner_.resolve(answers_.record().value_or(Record{}), to_deadline(until));
+            event.resolution = runner_.resolve(answers_.record_or_empty(), to_deadline(until));
             result_.check_size(Overflow::spill_file);
         } catch (...) {
             NEBIS_COVER("the resolver threw");

@@ -62,7 +62,7 @@ Result<WriteMark> Call::read_mark() {
 
 /// The store may still read the response after its deadline, so it lives as long as the call.
 const Response& Call::keep_completed_response() {
-    completed_response_ = std::make_unique<const Response>(completed_response(answers_.record().value_or(Record{})));
+    completed_response_ = std::make_unique<const Response>(completed_response(answers_.record_or_empty()));
     return *completed_response_;
 }
 

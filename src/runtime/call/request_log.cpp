@@ -201,8 +201,7 @@ void log_answer(const CallContext& context, const AttemptResult& result, const A
     try {
         // A request without a key has no derived id, and its client must get the one that is logged.
         if (answer.request_id.empty()) answer.request_id = base::to_hex(context.execution.owner.bytes);
-        const std::optional<Record>& record = answers.record();
-        const RequestLines lines(context, record ? &*record : nullptr, answer.request_id);
+        const RequestLines lines(context, answers.record(), answer.request_id);
         // A commit that was in doubt may turn out to have happened.
         const bool has_failed = answer.outcome != Outcome::replayed || (result.thrown() && !result.overruled());
         if (failure && has_failed) lines.exception(failure, result);

@@ -31,7 +31,7 @@ void report_unknown(const CallContext& context, const AttemptResult& result, con
         unknown.kind = upstream ? "upstream-failure" : "exception";
         unknown.exception_type = base::valid_text(thrown.type, max_text_bytes);
         unknown.detail = base::valid_text(shown_text(context, thrown), max_text_bytes);
-    } else if (const auto& record = answers.record(); record && record->lease_expire_time < record->update_time) {
+    } else if (const auto* record = answers.record(); record && record->lease_expire_time < record->update_time) {
         unknown.kind = "lost-owner";
     }
     context.engine->telemetry->feed.add(std::move(unknown));

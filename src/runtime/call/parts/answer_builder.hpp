@@ -24,7 +24,8 @@ public:
 
     /// The record as last read, at the store's time `now`.
     void set_record(Record&& record, StoreMillis now) {
-        record_ = std::move(record);
+        if (!record_) record_ = std::make_unique<Record>();
+        *record_ = std::move(record);
         record_read_at_ = now;
     }
     void set_gate_result(CachedResult&& result) { cached_ = std::make_shared<const CachedResult>(std::move(result)); }
@@ -32,7 +33,9 @@ public:
     void set_error(Error error) { error_ = std::move(error); }
     void note_store_failure() noexcept { store_failed_ = true; }
 
-    const std::optional<Record>& record() const noexcept { return record_; }
+    /// Null until a record has been read.
+    const Record* record() const noexcept { return record_.get(); }
+    Record record_or_empty() const { return record_ ? *record_ : Record{}; }
     Owner record_owner() const noexcept { return record_ ? record_->owner : Owner{}; }
     const std::optional<Error>& error() const noexcept { return error_; }
     bool store_failed() const noexcept { return store_failed_; }
@@ -75,7 +78,7 @@ private:
     const CallContext& ctx_;
     AttemptResult& result_;
     const QuotaTicket& quota_;
-    std::optional<Record> record_;
+    std::unique_ptr<Record> record_;  ///< not inline, because a new request has none
     StoreMillis record_read_at_ = 0;
     std::shared_ptr<const CachedResult> cached_;
     std::chrono::milliseconds gate_ttl_{0};

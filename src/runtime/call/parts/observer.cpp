@@ -31,7 +31,7 @@ void Observer::looked_up(const protocol::Event& event) noexcept try {
     if (!progress_) return;
     if (event.kind == protocol::Event::Kind::find_failed)
         return decide(ctx_.rules().allow_unprotected ? Would::run : Would::refuse_unavailable);
-    if (const auto& record = answers_.record(); record && !event.row.expired) {
+    if (const Record* const record = answers_.record(); record && !event.row.expired) {
         const Observation stored{record->request_hash, event.row.lease_over ? RecordStatus::unknown : record->status,
                                  progress_->own.started_micros,
                                  record->response ? record->response->headers : std::vector<Header>()};
