@@ -20,7 +20,7 @@ TOOLCHAIN = {"g++": "16.2.0", "cmake": "cmake version 4.4.4", "node": "v26.1.0",
 
 
 class Deps(unittest.TestCase):
-    def machine(self, *installed, upgraded=(), install_fails=False, boosts=("1.74", "1.81"), postgres=15):
+    def machine(self, *installed, upgraded=(), install_fails=False, boosts=("1.74", "1.81"), postgres=15, lacks=()):
         self.root = Path(self.enterContext(tempfile.TemporaryDirectory()))
         for folder in ("bin", "usr/sbin", "running", "clone/tools"):
             (self.root / folder).mkdir(parents=True)
@@ -33,7 +33,7 @@ class Deps(unittest.TestCase):
         for name, version in TOOLCHAIN.items():
             self.program(name, version)
         state = {"installed": installed, "upgraded": upgraded, "install_fails": install_fails, "boosts": boosts,
-                 "postgres": postgres}
+                 "postgres": postgres, "lacks": lacks}
         (self.root / "lists").touch()
         (self.root / "state.json").write_text(json.dumps(state))
 
@@ -87,6 +87,14 @@ class Deps(unittest.TestCase):
         self.program("g++", "12.2.0")
         self.deps("test", CXX="g++-16")
         self.assertNotIn("clang-22", self.installed())
+
+    def test_a_system_without_clang_builds_with_gcc_and_cannot_lint(self):
+        self.machine(lacks=["clang-22"])
+        (self.root / "lists").unlink()
+        self.deps("test")
+        self.assertIn("libsqlite3-dev", self.installed())
+        self.assertEqual(self.deps("test"), "")
+        self.assertIn("cannot install", self.deps("lint", exits=1))
 
     def test_make_targets_ask_for_their_own_group(self):
         environment = {"PATH": os.environ["PATH"]}

@@ -50,6 +50,8 @@ def apt_get(words):
             Path(f"{name}_1_amd64.deb").write_text(name)
     if verb != "install":
         return 0
+    if set(names) & set(STATE["lacks"]):
+        return 100
     names += [dependency for name in names for dependency in DEPENDS.get(name, [])]
     new = [name for name in dict.fromkeys(names) if name not in STATE["installed"]]
     removed = [rival for name in new for rival in CONFLICTS.get(name, []) if rival in STATE["installed"]]
@@ -71,6 +73,8 @@ def main(program, words):
         print(program, *words, file=log)
     if program == "apt-get":
         return apt_get(words)
+    if program == "apt-cache" and words[0] == "show":
+        return 0 if (ROOT / "lists").exists() and words[1] not in STATE["lacks"] else 100
     if program == "sudo":
         os.execvp(words[0], words)
     elif program == "apt-cache" and (ROOT / "lists").exists():
