@@ -112,6 +112,8 @@ def gateway(contestant: Contestant, setup: Setup, place: Place) -> list[str]:
         "gateway.upstreams.default.idle-millis=60000",
         f"gateway.routes.orders.paths={PROTECTED_PATH}",
         "gateway.routes.orders.caller=credential-bound",
+        f"gateway.routes.plain.paths={UNPROTECTED_PATH}",
+        "gateway.routes.plain.protect=false",
         f"datasources.primary.driver={contestant.store}",
     ]
     if contestant.tls:
