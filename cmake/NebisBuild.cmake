@@ -39,6 +39,10 @@ if(PROJECT_IS_TOP_LEVEL)
     if(NEBIS_MOLD AND NOT NEBIS_PORTABLE)
         add_link_options(-fuse-ld=mold)
     endif()
+    if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND NOT NEBIS_PORTABLE)
+        # std::format needs arithmetic that the system's libgcc_s may lack, so that is linked statically. The unwinder is not.
+        string(APPEND CMAKE_CXX_STANDARD_LIBRARIES " -lgcc")
+    endif()
 
     if(NEBIS_SANITIZE MATCHES "fuzzer")
         # Every file is instrumented, only the programs made by nebis_fuzz get libFuzzer's main.

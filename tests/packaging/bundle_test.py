@@ -48,6 +48,11 @@ class Bundle(unittest.TestCase):
                          {"libc", "libm", "libresolv", "libgcc_s"})
         self.assertEqual((self.folder / "glibc.txt").read_text(), "2.34\n")
 
+    def test_needs_no_libgcc_newer_than_the_systems_with_that_glibc_have(self):
+        """This machine's libgcc_s may be the compiler's. RHEL 9 has that of GCC 11."""
+        headers = run("objdump", "--private-headers", *self.folder.glob("*.so*")).stdout
+        self.assertLessEqual(max(map(int, re.findall(r" GCC_(\d+)", headers))), 11)
+
     def test_shares_no_symbol_with_the_libstdcxx_and_openssl_of_the_process(self):
         others = ["libstdc++.so.6", "libssl.so.3", "libcrypto.so.3"]
         log = self.host(configuration(SQLITE), *others, LD_DEBUG="bindings").stderr
