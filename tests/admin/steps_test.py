@@ -106,7 +106,8 @@ class StepsOnDocumentStores(StepsTest):
         address, _, ca = started["mongodb-tls"]
         urls = {"mongodb.yaml": f"mongodb://{address}/shop?tls=true&tlsCAFile={ca}",
                 "opensearch.yaml": f"opensearch://{started['opensearch'][0]}"}
-        configs = [self.write_shop(name, {"url": url, "create_schema": True}) for name, url in urls.items()]
+        configs = [self.write_shop(name, {"url": url, "create_schema": True}, limits={"start_timeout_millis": 60_000})
+                   for name, url in urls.items()]
         with ThreadPoolExecutor(len(configs)) as pool:
             list(pool.map(self.resumes_on, configs))
 

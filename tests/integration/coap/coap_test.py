@@ -211,7 +211,7 @@ class WithDatagrams(ServerTest):
 
     def test_a_resource_without_a_key_is_refused(self):
         self.assertEqual(self.device.post("keyless", self.key).code, 404)
-        self.assertIn(b"all_parameters", self.device.post("keyless-refusal", self.key).payload)
+        self.assertIn(b"key-rule: automatic", self.device.post("keyless-refusal", self.key).payload)
 
     def test_each_method_is_an_operation(self):
         self.assertEqual([self.device.post("act", self.key, code=code).code for code in (2, 3, 3)], [201] * 3)
