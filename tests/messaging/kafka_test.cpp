@@ -220,7 +220,7 @@ TEST(SlowCappedKafka, the_dead_letter_topic_gets_a_size_that_is_allowed) {
     capped.publish("orders", {{.body = std::string(999'000, 'x')}});
     const TemporaryFolder folder;
     const Running running(subscribe(open_engine(write_configuration(folder, capped.settings())), {"orders", "points"},
-                                    {.operation = "points"}, [](const Message&) {}));
+                                    {.operation = "points"}, [](const Message&) { throw Rejected("closed"); }));
     ASSERT_TRUE(eventually([&] { return capped.backlog({"orders", "points"}) == 0; }));
     EXPECT_EQ(parked(*running).size(), 1U);
 }

@@ -81,7 +81,7 @@ final class RabbitBeans {
     }
 
     static class Service {
-        @Idempotent(bizType = "consume")
+        @Idempotent(bizType = "consume", settings = "key-rule=all-parameters")
         public void pay(String order) {
             throw new OutcomeUnknownException("the connection broke");
         }
