@@ -38,6 +38,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.amqp.core.Message;
@@ -49,6 +50,8 @@ import org.springframework.amqp.rabbit.core.RabbitTemplate;
 import org.springframework.amqp.rabbit.listener.RabbitListenerEndpointRegistry;
 import org.springframework.amqp.support.postprocessor.GZipPostProcessor;
 import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ApplicationContext;
 
 @Tag("brokers")
@@ -374,11 +377,15 @@ class RabbitListenerTest extends AnnotatedBrokerCases {
 
     @Test
     @Tag("long")
-    void aMessageForAProtectedServiceIsNotDropped() throws Exception {
+    @ExtendWith(OutputCaptureExtension.class)
+    void aMessageForAProtectedServiceIsNotDropped(CapturedOutput log) throws Exception {
         sendNearDeliveryLimit("a");
         channel.queueDeclare(destination + ".dead-letter", true, false, false, null);
         try (var context = start(with(CallsService.class).sources(Service.class), HOLD)) {
-            awaitAnswers(context, "outcome_unknown", hasDeliveryLimit() ? 1 : 3);
+            awaitAnswers(context, "outcome_unknown", 1);
+            // The listener does not run again while the outcome is unknown, so only the container logs each delivery.
+            await().atMost(PATIENCE).until(() -> hasDeliveryLimit()
+                    || log.getAll().lines().filter(line -> line.contains("message listener failed")).count() >= 3);
         }
         assertThat(take(destination + (hasDeliveryLimit() ? ".dead-letter" : "")).getBody()).asString().isEqualTo("a");
     }
