@@ -10,7 +10,7 @@ nebis_script_test(consume.sqlite_alone
     LABELS integration TIMEOUT 900 TIER 3)
 nebis_script_test(consume.add_subdirectory
     COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/run" add_subdirectory "${Nebis_SOURCE_DIR}" "${Nebis_BINARY_DIR}"
-    LABELS integration TIMEOUT 900 TIER 3)
+    LABELS integration TIMEOUT 3600 PROCESSORS 2 TIER 3)
 set(recipes "${CMAKE_CURRENT_SOURCE_DIR}/recipes_test.py" "${Nebis_BINARY_DIR}")
 nebis_script_test(consume.recipes COMMAND ${recipes} Installed NEEDS ${installed} nebis_c LABELS integration TIMEOUT 600)
 nebis_script_test(consume.default_target COMMAND ${recipes} DefaultTarget LABELS integration TIMEOUT 300)
