@@ -42,10 +42,12 @@ class Lint(unittest.TestCase):
             "CMakePresets.json": PRESETS,
             "CMakeLists.txt": "cmake_minimum_required(VERSION 4.4)\nproject(Small CXX)\n"
                               "add_custom_target(generated_sources)\n"
-                              "add_library(small tests/old_test.cpp tests/new_test.cpp tests/good_test.cpp)\n",
-            "tests/old.hpp": "#pragma once\n" + faulty_cpp("a"),
+                              "add_library(small tests/old_test.cpp tests/new_test.cpp tests/good_test.cpp)\n"
+                              "add_library(alone alone.cpp)\nset_target_properties(alone PROPERTIES UNITY_BUILD OFF)\n",
+            "alone.cpp": "int divide(int number) { int zero = 0; return number / zero; }\n",
+            "tests/old.hpp": "#pragma once\n" + faulty_cpp("_A"),
             "tests/old_test.cpp": '#include "new.hpp"\n' + faulty_cpp("b"),
-            "tests/new.hpp": faulty_cpp("c"),
+            "tests/new.hpp": faulty_cpp("c") + "#define _RESERVED 1\nextern int two__lines;\n",
             "tests/new_test.cpp": faulty_cpp("d"),
             "tests/good_test.cpp": '#include "old.hpp"\n',
             "tests/not_built.cpp": faulty_cpp("e"),
@@ -53,6 +55,9 @@ class Lint(unittest.TestCase):
         output = self.lint("tidy", exits=1)
         for name in ("new.hpp", "new_test.cpp", "not_built.cpp"):
             self.assertRegex(output, rf"{name}:1:.*readability-delete-null-pointer")
+        self.assertRegex(output, r"alone.cpp:1:.*core.DivideZero")
+        self.assertRegex(output, r"new.hpp:2:.*reserved-macro-identifier")
+        self.assertRegex(output, r"new.hpp:3:.*reserved-identifier")
         self.lint("tidy", "tests/good_test.cpp", exits=0)
         (self.root / "tests/good_test.cpp").write_text(faulty_cpp("f"))
         self.lint("tidy", "tests/good_test.cpp", exits=1)
