@@ -91,6 +91,7 @@ void Socket::on_event(bool writable) noexcept {
 }
 
 void Socket::handshake() noexcept {
+    ERR_clear_error();
     const int result = SSL_do_handshake(tls_.get());
     if (result == 1) {
         phase_ = Phase::open;
@@ -100,6 +101,8 @@ void Socket::handshake() noexcept {
     }
 }
 
+/// The error queue must be empty before the call that gave the result, or an old error makes a wait look like a
+/// failure.
 bool Socket::tls_can_continue(int result) noexcept {
     const int kind = SSL_get_error(tls_.get(), result);
     if (kind == SSL_ERROR_WANT_WRITE) {
@@ -164,6 +167,7 @@ void Socket::read_plain() {
 /// Empties OpenSSL's own buffer, for which the descriptor would not become readable again.
 void Socket::read_tls() {
     const auto buffer = loop_.scratch();
+    ERR_clear_error();
     do {
         const int size = SSL_read(tls_.get(), buffer.data(), static_cast<int>(input_room()));
         if (size <= 0) {
@@ -194,6 +198,7 @@ void Socket::flush() noexcept {
     while (unsent() > 0 && !cannot_write_ && !awaits_writable_ && phase_ == Phase::open) {
         const std::size_t wanted = std::min(unsent(), largest_write);
         const char* const bytes = output_.data() + sent_;
+        if (tls_) ERR_clear_error();
         const auto size = tls_ ? SSL_write(tls_.get(), bytes, static_cast<int>(wanted))
                                : ::send(descriptor_.get(), bytes, wanted, MSG_NOSIGNAL);
         if (size > 0) {

@@ -9,6 +9,6 @@ nebis_driver(store_mysql EXPORT mysql REGISTERS mysql::add_to
             client/connect_options.cpp client/pool.cpp client/replication.cpp requests.cpp schema/row_rewriter.cpp schema/schema.cpp client/script.cpp settings.cpp schema/shard_table.cpp store.cpp schema/adopt_table.cpp transaction.cpp
             session.cpp "${CMAKE_CURRENT_BINARY_DIR}/schema_text.cpp" incomplete_rollback.cpp client/primary.cpp client/rights.cpp client/tls.cpp
             archive.cpp maintenance.cpp admin.cpp schema/admin_schema.cpp tidb.cpp
-    PRIVATE_LINK mariadb ${CMAKE_DL_LIBS})
+    PRIVATE_LINK mariadb OpenSSL::Crypto ${CMAKE_DL_LIBS})
 target_include_directories(nebis_store_mysql SYSTEM PRIVATE "${NEBIS_MARIADB_INCLUDE}")
 target_include_directories(nebis_store_mysql PRIVATE ../plain_sql/include)

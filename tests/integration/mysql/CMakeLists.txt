@@ -15,6 +15,6 @@ target_link_options(stalled_disk PRIVATE -fno-sanitize=all)
 target_compile_definitions(mysql_test PRIVATE STALLED_DISK="$<TARGET_FILE:stalled_disk>")
 add_dependencies(mysql_test stalled_disk)
 nebis_test(mysql_setups_test SOURCES setups_mysql_test.cpp setups_atomic_mysql_test.cpp LINK nebis_test_mariadb Nebis::core
-           LABELS integration TIMEOUT 300 TOGETHER)
+           OpenSSL::Crypto LABELS integration TIMEOUT 300 TOGETHER)
 nebis_test(mysql_cluster_test SOURCES cluster_mysql_test.cpp LINK nebis_test_mariadb Nebis::core
            LABELS integration TIMEOUT 300 TOGETHER)

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "atomic_bench.hpp"
+#include "client/connection.hpp"
 #include "service.hpp"
 #include "support/other_host.hpp"
 
 #include <gmock/gmock.h>
+#include <openssl/err.h>
 
 // Servers, users and certificates as operators set them up.
 namespace {
@@ -292,6 +294,31 @@ TEST(MysqlTls, each_mode_checks_what_it_promises_of_a_self_made_certificate) {
     EXPECT_EQ(configured({{"tls", "true"}, {"ssl-mode", "preferred"}}), "mysql-tls");
     EXPECT_EQ(configured({{"ssl-mode", "required"}, {"tls-server-name", "elsewhere.example"}}), "mysql-tls");
     EXPECT_EQ(configured({{"ssl-mode", "sometimes"}}), "mysql-setting");
+}
+
+TEST(MysqlTls, a_failed_connection_leaves_no_error_for_the_threads_next_one) {
+    const MariadbServer own("mariadb-tls");
+    EXPECT_EQ(verified(with_tls(own, SslMode::verify_ca, "/etc/ssl/certs/ca-certificates.crt")), "mysql-tls");
+    EXPECT_EQ(ERR_peek_error(), 0U) << "after a refused certificate";
+    ERR_clear_error();
+
+    const auto connection = mysql::Connection::open(with_tls(own, SslMode::required), soon());
+    ASSERT_EQ(code_or_ok(connection), "ok");
+    EXPECT_FALSE((*connection)->query("SELECT SLEEP(60)", in(std::chrono::milliseconds(200))));
+    EXPECT_EQ(ERR_peek_error(), 0U) << "after a time-out";
+}
+
+TEST(MysqlTls, an_error_that_other_code_left_on_the_thread_breaks_no_connection) {
+    const MariadbServer own("mariadb-tls");
+    const auto options = with_tls(own, SslMode::required);
+    const Table table(options);
+    // The error matters only if the client has to wait for the reply.
+    for (int round = 0; round < 50; ++round) {
+        ERR_raise(ERR_LIB_USER, 1);
+        ASSERT_EQ(code_or_ok(table.begin(std::to_string(round))), "ok");
+    }
+    ERR_raise(ERR_LIB_USER, 1);
+    EXPECT_EQ(verified(options, table.name()), "ok");
 }
 
 TEST(MysqlTls, a_server_without_tls_gets_no_login_when_tls_is_demanded) {

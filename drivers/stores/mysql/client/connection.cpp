@@ -59,6 +59,7 @@ int resume_next_reply(MYSQL* handle, int events) {
 
 Connection::~Connection() {
     if (inherited()) return;
+    const TlsErrorScope tls_errors;
     if (unanswered_) abort([this](int events) { return unanswered_(handle_, events); });
     // `mysql_close` sends a quit command, which would block if the server does not read.
     if (spent_) ::shutdown(static_cast<int>(mysql_get_socket(handle_)), SHUT_RDWR);
@@ -150,6 +151,7 @@ bool Connection::has_reply() noexcept {
 
 bool Connection::recover(Deadline deadline) {
     if (was_lent_) return false;  // a body may have changed anything in the session
+    const TlsErrorScope tls_errors;
     const auto read_on = [&](int status, Resume resume) {
         return read(
             status, deadline, [&](int came) { return resume(handle_, came); }, resume);
@@ -223,6 +225,7 @@ Result<std::unique_ptr<Connection>> Connection::open_one(const Options& options,
                                                          const OnReply& note_reply, Deadline deadline) {
     static std::once_flag once;
     std::call_once(once, [] { mysql_library_init(0, nullptr, nullptr); });
+    const TlsErrorScope tls_errors;
     MYSQL* const raw = mysql_init(nullptr);
     if (!raw) return Error(ErrorKind::unavailable, "out of memory").with_code("mysql-memory");
     std::unique_ptr<Connection> made(new Connection(raw));
@@ -325,6 +328,7 @@ Result<Answers> Connection::run(const Script& script, Deadline deadline) {
 }
 
 Result<void> Connection::exchange(std::string_view sql, Answers& answers, Deadline deadline) {
+    const TlsErrorScope tls_errors;
     const auto timed_out = [] { return lost("timed out while waiting for the answer"); };
     int failed = 0;
     int status = mysql_send_query_start(&failed, handle_, sql.data(), sql.size());

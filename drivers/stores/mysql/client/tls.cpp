@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tls.hpp"
 
+#include <openssl/err.h>
+
 #include <fcntl.h>
 
 #include <cstdlib>
@@ -66,6 +68,10 @@ Result<void> prepare_tls(MYSQL* handle, const Tls& tls) {
 void make_non_blocking(MYSQL* handle) noexcept {
     ::fcntl(static_cast<int>(mysql_get_socket(handle)), F_SETFL, O_NONBLOCK);
 }
+
+TlsErrorScope::TlsErrorScope() noexcept { ERR_clear_error(); }
+
+TlsErrorScope::~TlsErrorScope() { ERR_clear_error(); }
 
 TlsHandshake::TlsHandshake(MYSQL* handle, const Tls& tls, std::function<bool()> await_reply)
     : handle_(handle), tls_(tls), await_reply_(std::move(await_reply)) {

@@ -23,6 +23,16 @@ Result<void> prepare_tls(MYSQL* handle, const Tls& tls);
 /// deadline. Its blocking calls work in either mode.
 void make_non_blocking(MYSQL* handle) noexcept;
 
+/// Empties OpenSSL's error queue before and after calls of libmariadb, which never does so. The queue belongs to the
+/// thread, and with an old error in it, a read that has to wait fails as if its connection were lost.
+class TlsErrorScope {
+public:
+    TlsErrorScope() noexcept;
+    ~TlsErrorScope();
+    TlsErrorScope(const TlsErrorScope&) = delete;
+    TlsErrorScope& operator=(const TlsErrorScope&) = delete;
+};
+
 /// Applies `ssl-mode`, `tls-server-name` and a deadline to the handshake that this thread performs while the object
 /// lives.
 ///
