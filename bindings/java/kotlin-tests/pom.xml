@@ -10,6 +10,11 @@
   <artifactId>nebis-kotlin-tests</artifactId>
   <description>Tests of suspend functions. They need both web stacks, and the other modules must work without Kotlin.</description>
 
+  <properties>
+    <!-- A daemon takes longer to start than these few sources take to compile. -->
+    <kotlin.compiler.daemon>false</kotlin.compiler.daemon>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.nebis</groupId>
