@@ -11,7 +11,7 @@
   <description>Tests of suspend functions. They need both web stacks, and the other modules must work without Kotlin.</description>
 
   <properties>
-    <!-- A daemon takes longer to start than these few sources take to compile. -->
+    <!-- These few sources need no second JVM, which would outlive the build. -->
     <kotlin.compiler.daemon>false</kotlin.compiler.daemon>
   </properties>
 
