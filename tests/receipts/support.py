@@ -34,7 +34,7 @@ def server(name):
 
 def as_postgres_admin(sql, database="postgres"):
     url = f"postgres://admin:admin-secret@127.0.0.1:{server('postgres').port('postgres')}/{database}"
-    subprocess.check_call(["psql", "-Xq", url, "-c", sql])
+    return subprocess.check_output(["psql", "-XqAt", url, "-c", sql], text=True).strip()
 
 
 def postgres_database():
@@ -166,6 +166,21 @@ class OnPostgres(Fixture):
             self.new_attempt()
             self.assert_response(self.post(then="sql", sql=sql), 201, "committed")
             self.assert_outcome("committed", 1)
+
+    def test_no_request_waits_for_the_servers_jit_compiler(self):
+        compiled = "SELECT count(*) FROM pg_ls_dir('.') AS file WHERE file LIKE '%.bc'"
+        before = as_postgres_admin(compiled)
+        as_postgres_admin("ALTER ROLE app SET jit_dump_bitcode = on")
+        self.addCleanup(as_postgres_admin, "ALTER ROLE app RESET jit_dump_bitcode")
+        self.service.kill()  # it reads the functions once a minute
+        self.service.start()
+        self.service.await_ready()
+        self.assert_response(self.post(), 201, "committed")
+        self.assert_outcome("committed", 1)
+        self.assertEqual(as_postgres_admin(compiled), before)
+
+        self.sql("SELECT count(*) FROM (SELECT * FROM generate_series(1, 100000000) WHERE now() IS NULL) AS costly")
+        self.assertNotEqual(as_postgres_admin(compiled), before, "this server does not show what it compiles")
 
     def test_success_is_not_sent_if_the_commit_fails(self):
         self.sql("CREATE TABLE deferred (n int UNIQUE DEFERRABLE INITIALLY DEFERRED)")

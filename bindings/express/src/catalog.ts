@@ -6,6 +6,7 @@ const HARMLESS_VOLATILE =
   "^(random|clock_timestamp|gen_random_.*|gen_salt|uuid(_generate_)?v.*|(next|curr|last)val|set_config|pg_sleep|" +
   "pg_cancel_backend|pg_.*advisory.*)$";
 // The server lets a STABLE or IMMUTABLE function call one that writes, so their sources are followed.
+// Without DISTINCT, the planner expects millions of rows, and spends a second on compiling the query.
 const HARMLESS = `WITH RECURSIVE known AS (SELECT pg_proc.oid, lower(proname) AS name, provolatile = 'v' AS is_volatile,
         lanname, lanname IN ('internal', 'c') AS is_compiled, pronamespace
         FROM pg_proc JOIN pg_language ON pg_language.oid = prolang),
@@ -14,7 +15,7 @@ const HARMLESS = `WITH RECURSIVE known AS (SELECT pg_proc.oid, lower(proname) AS
     call AS (SELECT name, (regexp_matches(text, '([[:alnum:]_$]+)"?[[:space:]]*[(]', 'g'))[1] AS callee FROM source),
     writer AS (SELECT name FROM known WHERE is_volatile AND NOT (is_compiled AND name ~ '${HARMLESS_VOLATILE}')
         UNION SELECT name FROM source WHERE lanname NOT IN ('sql', 'plpgsql') OR text ~ '[[:<:]]execute[[:>:]]'
-        UNION SELECT call.name FROM call JOIN writer ON callee = writer.name)
+        UNION SELECT DISTINCT name FROM call JOIN (SELECT DISTINCT name AS callee FROM writer) AS found USING (callee))
     SELECT word FROM pg_get_keywords() UNION SELECT name FROM known EXCEPT SELECT name FROM writer`;
 const QUERY = `SELECT format('%I.nebis_receipt', nspname) AS table, quote_literal(current_setting('role')) AS role,
   (SELECT identity || ' ' || horizon FROM nebis_receipt WHERE id = 'table') AS state,
