@@ -1,10 +1,14 @@
 set(environment PYTHONDONTWRITEBYTECODE=1)
 
-nebis_script_test(receipts.middleware
-    COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/run" -k Postgres -k Sqlite -k Mariadb -k Express5 -k Go -k Versions
+# A time limit covers all cases of a run, so each run stays short.
+nebis_script_test(receipts.django COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/run" -k Postgres -k Sqlite -k Mariadb
     LABELS integration TIMEOUT 900 ENVIRONMENT ${environment} TIER 2)
-nebis_script_test(receipts.watching COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/run" -k Watched
+nebis_script_test(receipts.express_and_go COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/run" -k Express5 -k Go -k Versions
     LABELS integration TIMEOUT 900 ENVIRONMENT ${environment} TIER 2)
+foreach(module IN ITEMS django_watching node_watching faults)
+    nebis_script_test(receipts.${module} COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/run" -k ${module}_test.Watched
+        LABELS integration TIMEOUT 900 ENVIRONMENT ${environment} TIER 2)
+endforeach()
 nebis_script_test(receipts.middleware_long
     COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/run" -k Mysql -k Express4 -k Settings -k OutsideTheCheckout
     LABELS integration TIMEOUT 900 ENVIRONMENT ${environment} TIER 3)

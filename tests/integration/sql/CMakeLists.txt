@@ -14,7 +14,10 @@ nebis_test(sql_admin_test SOURCES admin_sql_test.cpp LINK nebis_test_sql Nebis::
            LABELS integration kill TIMEOUT 300 TOGETHER)
 nebis_test(sql_slow_store_test SOURCES slow_setups_sql_test.cpp slow_store_sql_test.cpp
            LINK nebis_test_sql nebis_test_postgres nebis_test_mariadb nebis_faultproxy
-           LABELS integration kill TIMEOUT 300 TOGETHER)
+           LABELS integration kill TIMEOUT 300 TOGETHER ENVIRONMENT "GTEST_FILTER=-*/postgres")
+# Each case waits for a stall, so in one run they would come close to the time limit.
+nebis_script_test(sql_slow_store.postgres COMMAND sql_slow_store_test "--gtest_filter=*/postgres"
+                  LABELS integration kill TIMEOUT 300)
 nebis_test(sql_crash_test SOURCES crash_test_sql_test.cpp LINK nebis_test_sql Nebis::sqlite LABELS integration kill TIMEOUT 300)
 # The kills come first, because they fork.
 nebis_test(sql_steps_test SOURCES steps_kills_sql_test.cpp steps_sql_test.cpp round_trips_sql_test.cpp
