@@ -1,6 +1,6 @@
 nebis_test(migrate_test SOURCES sqlite_test.cpp migrate_postgres_test.cpp migrate_mysql_test.cpp
            LINK nebis_test_postgres nebis_test_mariadb Nebis::starter LABELS integration kill TIMEOUT 300)
-nebis_test_suites(migrate_test SUITES SqliteMigrate LABELS integration kill TIMEOUT 120)
+nebis_test_suites(migrate_test SUITES SqliteMigrate SqliteMigrateKills LABELS integration kill TIMEOUT 120)
 nebis_compile_alone(migrate_mysql_test.cpp)
 nebis_test(migrate_conformance_test SOURCES conformance_migrated.cpp LINK nebis_test_postgres Nebis::conformance
            Nebis::starter LABELS integration TIMEOUT 300 TOGETHER)

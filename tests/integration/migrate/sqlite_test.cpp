@@ -275,9 +275,13 @@ TEST_F(SqliteMigrate, two_at_once_do_it_once) {
     }
 }
 
-TEST_F(SqliteMigrate, killed_anywhere_the_next_one_finishes) {
+/// The even and the odd points are separate cases, because all of them would come close to the time limit.
+class SqliteMigrateKills : public SqliteMigrate, public testing::WithParamInterface<int> {};
+INSTANTIATE_TEST_SUITE_P(FirstPoint, SqliteMigrateKills, testing::Values(0, 1));
+
+TEST_P(SqliteMigrateKills, killed_anywhere_the_next_one_finishes) {
     int unfinished = 0, finished = 0;
-    for (int point = 0; point < 40; ++point) {
+    for (int point = GetParam(); point < 40; point += 2) {
         std::filesystem::remove(path());
         for (const char* const tail : {"-wal", "-shm"}) std::filesystem::remove(path() + tail);
         sql(std::string(article) + rows +
@@ -296,7 +300,7 @@ TEST_F(SqliteMigrate, killed_anywhere_the_next_one_finishes) {
         EXPECT_EQ(run("status").code, 0);
         ASSERT_EQ(value("SELECT count(*) FROM idempotent_record"), "20005");
     }
-    EXPECT_GT(unfinished, 10) << "the kills came too late to show anything; finished: " << finished;
+    EXPECT_GT(unfinished, 5) << "the kills came too late to show anything; finished: " << finished;
 }
 
 TEST_F(SqliteMigrate, a_file_that_is_held_is_waited_for_and_no_longer_than_said) {
