@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 4.4)
-if(NEBIS_COMPILERS)
+if(NEBIS_DEFAULT_COMPILER)
     include(cmake/NebisCompiler.cmake)
 endif()
 project(Nebis VERSION 0.9.0 LANGUAGES CXX
@@ -10,7 +10,7 @@ include(GNUInstallDirs)
 option(NEBIS_INSTALL "Generate the install rules" ${PROJECT_IS_TOP_LEVEL})
 option(NEBIS_PORTABLE "Build only the portable library; tools/portable sets it" OFF)
 option(NEBIS_SPRING_ONLY "Build only the native library of the Spring starter; `make install-spring` sets it" OFF)
-set(NEBIS_WERROR OFF CACHE STRING "Warnings are errors: ON, OFF, or AUTO for only with the compiler of CI")
+set(NEBIS_WERROR OFF CACHE STRING "Warnings are errors: ON, OFF, or AUTO for only with the compiler and system of CI")
 option(NEBIS_COVERAGE "Instrument for gcov" OFF)
 set(NEBIS_SANITIZE "" CACHE STRING "Sanitizers, as -fsanitize= takes them")
 
@@ -26,6 +26,7 @@ endif()
 if(NEBIS_BUILD_TESTS)
     enable_testing()
     include(GoogleTest)
+    include(NebisGroups)
     include(NebisLibraries)
 endif()
 

@@ -1,39 +1,34 @@
 # Thin targets over cmake, ctest and the scripts of tools/. `make` alone explains them.
 
 PRESET ?= dev
-# `make test` and the targets with BUILD_RUN have a preset that compiles sooner, unless the user names one.
-QUICK  := $(if $(filter file,$(origin PRESET)),quick,$(PRESET))
 CORES  := $(shell nproc 2>/dev/null || echo 2)
 JOBS   ?= $(CORES)
-# Tests wait for servers, leases and disks more than they compute.
-TESTS  ?= $(shell expr 2 '*' $(CORES) + 1)
+# One test can wait for a server while the others compute. More would only disturb each other.
+TESTS  ?= $(shell expr $(CORES) + 1)
 ARGS   ?=
 T      ?= 60
 GROUP  ?=
+ONLY   ?=
 STORE  ?=
 GATE   ?=
 SERVERS ?= redis redis-acl redis-tls redis-sentinel redis-cluster postgres postgres-tls mariadb mariadb-tls etcd etcd-tls etcd-cluster zookeeper zookeeper-cluster
-
-GROUPS  = $(shell sed -n 's/^    "\([a-z]*\) .*/\1/p' cmake/NebisGroups.cmake)
 
 # $(call CONFIGURE,PRESET[,FOLDER]): CMake reads CXX only in a new build folder, so another CXX starts afresh.
 USER_CXX  = $(if $(filter default,$(origin CXX)),,$(CXX))
 CONFIGURE = cmake --preset $(1)$(shell grep -qsxF 'NEBIS_CXX:INTERNAL=$(USER_CXX)' build/$(or $(2),$(1))/CMakeCache.txt || echo ' --fresh')
 BUILD     = $(call CONFIGURE,$(1)) >/dev/null && cmake --build --preset $(1) -j$(JOBS)
 
-# $(call TEST_TIER,N,PRESET[,CTEST_OPTIONS]): builds and runs one tier of the tests, then searches their output for planted secrets.
-define TEST_TIER
-$(call BUILD,$(2)) --target tier$(1)_tests
-tools/run-ctest --tier $(1) $(2) -j$(TESTS) $(3)
-build/$(2)/bin/nebis-find-secrets build/$(2)/Testing/Temporary/LastTest.log
-endef
+# Configuring finds the packages that were just installed. It takes seconds, so one test does without it where it can.
+RUNNER    = tools/run-tests --preset $(PRESET) --jobs $(JOBS) --tests $(TESTS)
+RUN_TESTS = $(call CONFIGURE,$(PRESET)) >/dev/null && $(RUNNER)
+RUN_ONLY  = $(if $(shell grep -sxF '$(ONLY)' build/$(PRESET)/test-names.txt),$(RUNNER),$(RUN_TESTS)) --only '$(ONLY)'
 
 # `run`, `example` and `run-orders` have a build folder of their own, configured without the parts that need more packages.
 # `make test` finds its objects in ccache. The argument, ON or OFF, is for all drivers but SQLite.
-BUILD_RUN = $(call CONFIGURE,$(QUICK),$(QUICK)-run) -B build/$(QUICK)-run -DNEBIS_WERROR=OFF -DNEBIS_BUILD_DEMO=ON \
+BUILD_RUN = $(call CONFIGURE,$(PRESET),$(PRESET)-run) -B build/$(PRESET)-run -DNEBIS_BUILD_DEMO=ON \
 	$(foreach part,TESTS PROOF BENCH CONFORMANCE,-DNEBIS_BUILD_$(part)=OFF) -DNEBIS_WITH_MONGODB=OFF \
 	$(foreach driver,MYSQL POSTGRES REDIS ETCD ZOOKEEPER DTM ELASTICSEARCH,-DNEBIS_WITH_$(driver)=$(1)) >/dev/null \
-	&& cmake --build build/$(QUICK)-run -j$(JOBS)
+	&& cmake --build build/$(PRESET)-run -j$(JOBS)
 
 .DEFAULT_GOAL := help
 TARGETS := $(shell sed -n 's/^\([a-z-]*\):.*\#\# .*/\1/p' $(MAKEFILE_LIST))
@@ -44,23 +39,25 @@ TARGETS := $(shell sed -n 's/^\([a-z-]*\):.*\#\# .*/\1/p' $(MAKEFILE_LIST))
 run:  ## Start a demo shop behind the gateway, with the dashboard (ONCE=1: exit after the demo)
 	@tools/deps run
 	$(call BUILD_RUN,OFF) --target nebis-gateway-show
-	build/$(QUICK)-run/bin/nebis-gateway-show --folder build $(if $(ONCE),--once) $(ARGS)
+	build/$(PRESET)-run/bin/nebis-gateway-show --folder build $(if $(ONCE),--once) $(ARGS)
 
 example:  ## Build and run the README's C++ program, whose crash test finds a double charge
 	@tools/deps run
 	$(call BUILD_RUN,OFF) --target payments
 	rm -rf build/example && mkdir build/example
 	cp examples/tutorial/nebis.yaml build/example
-	cd build/example && ../$(QUICK)-run/bin/payments 2>nebis.log || test $$? = 1 || { cat nebis.log; exit 2; }
+	cd build/example && ../$(PRESET)-run/bin/payments 2>nebis.log || test $$? = 1 || { cat nebis.log; exit 2; }
 
-test:  ## Test the engine, the gateway and the stores, on real servers
-	@tools/deps test
-	$(call TEST_TIER,1,$(QUICK))
+test:  ## Test the engine, the gateway, the stores and the Spring starter (ONLY=runtime_test: one program or Java class; GROUP=sql: that group)
+	@tools/deps $(if $(filter-out gate,$(GROUP)),test-all,test)
+	$(if $(filter-out gate,$(GROUP)),@tools/newer-libraries)
+	$(if $(ONLY),$(RUN_ONLY),$(RUN_TESTS) --group $(or $(GROUP),gate)) -- $(ARGS)
 
-test-all: deps  ## Run the tests of `make test` on an optimized build, then the integration, Spring, broker, dashboard and example tests
-	$(call TEST_TIER,1,$(PRESET))
-	$(call TEST_TIER,2,$(PRESET))
-	@tools/group-times build/ctest-$(PRESET)-tier2.log
+test-all: deps  ## Run each group of tests whose inputs have changed since it last passed
+	$(RUN_TESTS) --stale
+
+stale:  ## List those groups, with their minutes
+	@tools/stale
 
 build: deps  ## Build everything into build/dev/ (PRESET=release: into build/release/)
 	$(call BUILD,$(PRESET))
@@ -101,27 +98,27 @@ help:  ## Show this list
 run-orders:  ## Start the C++ order service and send it duplicates (ONCE=1: exit after the demo)
 	@tools/deps drivers
 	$(call BUILD_RUN,ON) --target nebis-order-show
-	build/$(QUICK)-run/bin/nebis-order-show $(if $(ONCE),--once)
+	build/$(PRESET)-run/bin/nebis-order-show $(if $(ONCE),--once)
 
 run-cluster:  ## Run three order services while killing them and their servers (STORE=postgres or mysql)
-	@tools/deps test
+	@tools/deps servers
 	$(call BUILD,$(PRESET)) --target nebis-order-cluster
 	build/$(PRESET)/bin/nebis-order-cluster --store $(or $(STORE),postgres) $(ARGS)
 
 run-drogon:  ## Run two Drogon order services on PostgreSQL and Redis, and kill them under duplicates
-	@tools/deps test
+	@tools/deps servers
 	@tools/newer-libraries
 	$(call BUILD,$(PRESET)) --target drogon_orders
 	examples/drogon/run build/$(PRESET)/bin/drogon_orders $(ARGS)
 
 run-spring:  ## Run the Spring Boot services while killing them (ARGS=orders, hosts, chain, checkout, rpc, seata, slow or slow-gateway: only that scene)
-	@tools/deps scenes
+	@tools/deps test
 	$(call BUILD,$(PRESET)) --target nebis nebis_jni nebis-faultproxy
 	tools/maven compile
 	examples/spring/scenes/run --library build/$(PRESET)/lib/libnebis_jni.so --nebis build/$(PRESET)/bin/nebis $(ARGS)
 
 run-receipts:  ## Run twelve mishaps on Django and Express shops with each form of receipts, behind two gateways (ARGS='--only deadlock')
-	@tools/deps test
+	@tools/deps servers
 	$(call BUILD,$(PRESET)) --target nebis
 	examples/receipts/run build/$(PRESET)/bin/nebis $(ARGS)
 
@@ -163,38 +160,15 @@ release:  ## Build all packages and the container image for a tag (TAG=v1.2.3; n
 
 ##@ More tests
 
-test-rest: deps  ## Run only the tests that `make test-all` adds to `make test` (GROUP=spring: one group of them)
-ifeq ($(GROUP),)
-	$(call TEST_TIER,2,$(PRESET),$(if $(filter off,$(SLOW)),--exclude-from-file '$(CURDIR)/tests/slow.txt'))
-	@tools/group-times build/ctest-$(PRESET)-tier2.log
-else
-	$(if $(filter $(GROUP),$(GROUPS)),,$(error GROUP must be one of: $(GROUPS)))
-	$(call BUILD,$(PRESET)) --target group_$(GROUP)_tests
-	tools/run-ctest --tier 2 --group $(GROUP) $(PRESET) -j$(TESTS)
-endif
-
-test-slow: deps  ## Run only the slowest tests of `make test-rest`, which SLOW=off leaves out there
-	$(call TEST_TIER,2,$(PRESET),--tests-from-file '$(CURDIR)/tests/slow.txt')
-
 test-long: deps  ## Run the long tests: torture, soak, broker chaos, mutations and builds of other projects
 	@tools/deps portable
-	$(call TEST_TIER,3,$(PRESET))
+	$(RUN_TESTS) --group long -- $(ARGS)
 
 sanitize: deps  ## Run the unit, race and kill tests under ThreadSanitizer, then AddressSanitizer and UBSan
 	$(call BUILD,tsan)
 	tools/run-ctest tsan -j$(TESTS)
 	$(call BUILD,asan)
 	tools/run-ctest asan -j$(TESTS)
-
-sanitize-quick: deps  ## Run the race tests under ThreadSanitizer, and the parser tests under AddressSanitizer and UBSan
-	cmake --preset tsan >/dev/null && cmake --build --preset tsan-race -j$(JOBS)
-	tools/run-ctest tsan-race -j$(TESTS)
-	cmake --preset asan >/dev/null && cmake --build --preset asan-parser -j$(JOBS)
-	tools/run-ctest asan-parser -j$(TESTS)
-
-.PHONY: test-rest-build
-test-rest-build: deps
-	$(call BUILD,$(PRESET)) --target tier2_tests
 
 conformance: build  ## Run the conformance suites on every store and lock service, and print one table
 	@tools/conformance build/$(PRESET)
@@ -205,10 +179,8 @@ coverage: deps  ## Measure line and branch coverage of src/protocol and src/iden
 crowded: build  ## Run several copies of each test at once, to find flaky ones (ARGS='-L race --rounds 10')
 	tools/crowded build/$(PRESET) $(ARGS)
 
-test-shuffled: deps  ## Repeat a group of tests under load, in random order (GROUP=spring ARGS='--rounds 3 --seed 7')
-	$(if $(filter $(GROUP),$(GROUPS)),,$(error GROUP must be one of: $(GROUPS)))
-	$(call BUILD,$(PRESET)) --target nebis group_$(GROUP)_tests
-	tools/shuffled build/$(PRESET) $(GROUP) $(ARGS)
+test-shuffled: build  ## Repeat a group of tests under load, in random order (GROUP=spring ARGS='--rounds 3 --seed 7')
+	tools/shuffled build/$(PRESET) '$(GROUP)' $(ARGS)
 
 test-mysql: build  ## Run the MariaDB tests on MySQL 8.0.30 or newer (MYSQLD=/path/to/mysqld)
 	tools/test-mysql '$(MYSQLD)' --preset $(PRESET) -j$(TESTS) $(ARGS)
@@ -304,13 +276,13 @@ bench-spring: deps  ## Compare the Spring Boot starter with a hand-written aspec
 	bench/run spring --json build/bench-spring.json $(ARGS)
 
 bench-slow-commits:  ## Measure a Spring method with and without Nebis while commits take 50 ms and 1 s
-	@tools/deps scenes
+	@tools/deps test
 	$(call BUILD,$(PRESET)) --target nebis_jni nebis-faultproxy
 	tools/maven compile
 	bench/slow_store/commits build/$(PRESET)
 
 bench-slow-scenes:  ## Keep each store slow for ten minutes, and compare Spring and the gateway with a plain service (ARGS='--only mysql')
-	@tools/deps scenes
+	@tools/deps test
 	$(call BUILD,$(PRESET)) --target nebis nebis_jni nebis-faultproxy
 	tools/maven compile
 	bench/slow_store/scenes build/$(PRESET) $(ARGS)

@@ -56,5 +56,5 @@ endif()
 
 # No test runs the benchmarks, so `make test-long` checks that they build.
 if(NEBIS_BUILD_TESTS)
-    set_property(GLOBAL APPEND PROPERTY NEBIS_TIER3_TESTS nebis-bench nebis-bench-engines nebis-bench-records bench_adapters)
+    set_property(GLOBAL APPEND PROPERTY NEBIS_GROUP_long_TESTS nebis-bench nebis-bench-engines nebis-bench-records bench_adapters)
 endif()

@@ -9,12 +9,8 @@ set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # there are no modules, and the scan would 
 # Most of a compilation is reading headers: a batch of sources takes far less time than each alone. In another project,
 # these variables apply only to Nebis's own targets.
 option(NEBIS_BATCHES "Compile sources in batches; off: each alone" ON)
-option(NEBIS_LARGE_BATCHES "Compile each library as one batch with one set of flags; for builds that do not optimize" OFF)
 set(CMAKE_UNITY_BUILD ${NEBIS_BATCHES})
 set(CMAKE_UNITY_BUILD_BATCH_SIZE 32)
-if(NEBIS_LARGE_BATCHES)
-    set(CMAKE_UNITY_BUILD_BATCH_SIZE 0)
-endif()
 
 if(PROJECT_IS_TOP_LEVEL)
     if(NEBIS_BATCHES)
@@ -26,11 +22,12 @@ if(PROJECT_IS_TOP_LEVEL)
     set(CMAKE_RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/bin")
     set(CMAKE_ARCHIVE_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/lib")
 
-    find_program(NEBIS_CCACHE ccache)
+    option(NEBIS_CCACHE "Compile through ccache whenever it is installed" ON)
     if(NEBIS_CCACHE AND NOT NEBIS_COVERAGE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
         # Build folders, clones and worktrees share their objects: paths count from the root of the sources.
         set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_ABSSTDERR=1
-                                        CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_PCH_EXTSUM=1 "${NEBIS_CCACHE}")
+                                        CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_PCH_EXTSUM=1
+                                        "${CMAKE_CURRENT_LIST_DIR}/compiler_launcher")
         if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")  # CMake would also name the header, by a path that ccache hashes whole
             set(CMAKE_CXX_COMPILE_OPTIONS_USE_PCH -Xclang -include-pch -Xclang <PCH_FILE>)
         endif()
@@ -77,7 +74,7 @@ endif()
 
 # For tests, examples and other code that takes longer to compile than to run.
 set(NEBIS_UNOPTIMIZED $<$<CONFIG:Debug>:-O0>)
-if(CMAKE_CXX_FLAGS_DEBUG MATCHES "-O0")  # each further set of flags costs a precompiled header
+if(NOT PROJECT_IS_TOP_LEVEL OR NOT CMAKE_CXX_FLAGS_DEBUG MATCHES "-O[^0]")  # each further set of flags costs a precompiled header
     set(NEBIS_UNOPTIMIZED "")
 endif()
 
@@ -96,9 +93,10 @@ target_compile_features(nebis_flags INTERFACE cxx_std_23)
 target_compile_options(nebis_flags INTERFACE -Wall -Wextra -Wpedantic -Wno-mismatched-new-delete)
 set(_nebis_werror ${NEBIS_WERROR})
 if(NEBIS_WERROR STREQUAL "AUTO")
-    # CI keeps the sources free of the warnings of g++ 16.2. Those of another compiler must not stop a build.
-    set(_nebis_compiler "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION} ${CMAKE_SYSTEM_PROCESSOR}")
-    string(COMPARE EQUAL "${_nebis_compiler}" "GNU 16.2.0 x86_64" _nebis_werror)
+    # CI keeps the sources free of warnings with its compiler and libraries. Those of others must not stop a build.
+    cmake_host_system_information(RESULT _nebis_system QUERY DISTRIB_ID DISTRIB_VERSION_ID)
+    list(APPEND _nebis_system ${CMAKE_SYSTEM_PROCESSOR} ${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION})
+    string(COMPARE EQUAL "${_nebis_system}" "debian;12;x86_64;GNU;16.2.0" _nebis_werror)
 endif()
 if(_nebis_werror)
     target_compile_options(nebis_flags INTERFACE -Werror -Werror=invalid-pch)

@@ -1,39 +1,113 @@
-# The groups of the tests in tier 2, each with its folders. `make test-rest GROUP=<group>` builds and runs one, and every
-# run prints the time of each. A test gets the label group-<group>, and the target group_<group>_tests builds what it runs.
-set(NEBIS_GROUP_FOLDERS
-    "admin tests/admin tests/dashboard tests/integration/operators tests/integration/secrets"
-    "brokers tests/messaging"
-    "coordinators tests/integration/dtm tests/integration/seata"
-    "core tests/race tests/regress tests/compile tests/golden tests/unit tests/integration/starter"
-    "engines tests/integration/engines"
-    "examples examples tests/consume tests/packaging"
-    "gateway tests/gateway"
-    "libraries tests/libraries"
-    "locks tests/integration/composed tests/integration/etcd tests/integration/zookeeper"
-    "mongodb tests/integration/mongodb"
-    "proofs proof"
-    "protocols tests/integration/coap tests/integration/grpc tests/integration/http"
-    "receipts tests/receipts"
-    "redis tests/integration/redis tests/integration/redis_store"
-    "search tests/integration/elasticsearch"
-    "spring tests/spring"
-    "sql tests/compat tests/integration/migrate tests/integration/mysql tests/integration/plain_sql \
-tests/integration/postgres tests/integration/sql tests/integration/versions"
-    "tools tests/integration/faultproxy tests/servers tests/tooling")
-list(TRANSFORM NEBIS_GROUP_FOLDERS REPLACE " .*" "" OUTPUT_VARIABLE NEBIS_GROUPS)
+# Reads tests/groups.cmake. A test gets the label group-<group>, and the target group_<group>_tests builds what it runs.
+# As a script, with cmake -P, it prints the table for tools/groups.py.
 
-# Sets `result` to the group of a folder, which is relative to the root of the sources.
-function(nebis_group_of_ result folder test)
-    foreach(row IN LISTS NEBIS_GROUP_FOLDERS)
-        string(REPLACE " " ";" folders "${row}")
-        list(POP_FRONT folders group)
-        foreach(listed IN LISTS folders)
-            cmake_path(IS_PREFIX listed "${folder}" is_inside)
-            if(is_inside)
-                set(${result} ${group} PARENT_SCOPE)
-                return()
-            endif()
+macro(nebis_group group)
+    set(_nebis_fields MINUTES PRESET LABEL TESTS FOLDERS INPUTS DOWNLOADS)
+    cmake_parse_arguments(NEBIS_${group} "" "" "${_nebis_fields}" ${ARGN})
+    list(APPEND NEBIS_GROUPS ${group})
+    if(CMAKE_SCRIPT_MODE_FILE)
+        foreach(_nebis_field IN LISTS _nebis_fields)
+            message(STATUS "${group} ${_nebis_field} ${NEBIS_${group}_${_nebis_field}}")
         endforeach()
+    endif()
+endmacro()
+set(NEBIS_GROUPS "")
+include("${CMAKE_CURRENT_LIST_DIR}/../tests/groups.cmake")
+
+# Sets `result` to the first of the remaining arguments that is `path`, or a folder above it.
+function(nebis_enclosing_ result path)
+    set(${result} "" PARENT_SCOPE)
+    foreach(candidate IN LISTS ARGN)
+        string(FIND "${path}/" "${candidate}/" at)
+        if(at EQUAL 0)
+            set(${result} "${candidate}" PARENT_SCOPE)
+            return()
+        endif()
     endforeach()
-    message(FATAL_ERROR "The test ${test} is in tier 2, but has no group. Add ${folder} to cmake/NebisGroups.cmake.")
+endfunction()
+
+# Sets `result` to the groups that run the tests with one of these labels.
+function(nebis_groups_by_label_ result)
+    set(groups "")
+    foreach(group IN LISTS NEBIS_GROUPS)
+        if("${NEBIS_${group}_LABEL}" IN_LIST ARGN)
+            list(APPEND groups ${group})
+        endif()
+    endforeach()
+    set(${result} "${groups}" PARENT_SCOPE)
+endfunction()
+
+# Sets `result` to the groups of a test. Its folder is relative to the root of the sources, and its labels follow.
+function(nebis_groups_of_ result test folder)
+    if(test STREQUAL "secrets.bait")
+        set(${result} ${NEBIS_GROUPS} PARENT_SCOPE)
+        return()
+    endif()
+    set(by_name "")
+    set(by_folder "")
+    set(nearest "")
+    foreach(group IN LISTS NEBIS_GROUPS)
+        list(JOIN NEBIS_${group}_TESTS "|" names)
+        if(names AND test MATCHES "^(${names})$")
+            list(APPEND by_name ${group})
+        endif()
+        nebis_enclosing_(enclosing "${folder}" ${NEBIS_${group}_FOLDERS})
+        if(enclosing STRGREATER nearest)
+            set(nearest "${enclosing}")
+            set(by_folder ${group})
+        endif()
+    endforeach()
+    if(by_name)
+        set(by_folder "")
+    endif()
+    nebis_groups_by_label_(by_label ${ARGN})
+    set(groups ${by_name} ${by_folder} ${by_label})
+    if(NOT groups)
+        message(FATAL_ERROR "The test ${test} has no group. Add ${folder} to a group's FOLDERS in tests/groups.cmake.")
+    endif()
+    foreach(group IN LISTS groups)
+        nebis_enclosing_(input "${folder}/CMakeLists.txt" ${NEBIS_${group}_FOLDERS} ${NEBIS_${group}_INPUTS})
+        if(NOT input)
+            message(FATAL_ERROR "The group ${group} runs ${test}. Add ${folder} to its INPUTS in tests/groups.cmake.")
+        endif()
+    endforeach()
+    set(${result} ${groups} PARENT_SCOPE)
+endfunction()
+
+# Makes the target fail if one of the options is off, so that no suite is left out unnoticed.
+function(nebis_require_parts_ target)
+    set(missing "")
+    foreach(option IN LISTS ARGN)
+        if(NOT NEBIS_${option})
+            list(APPEND missing NEBIS_${option})
+        endif()
+    endforeach()
+    if(missing)
+        list(JOIN missing ", " missing)
+        add_custom_command(TARGET ${target} POST_BUILD VERBATIM
+            COMMAND "${CMAKE_COMMAND}" -E echo "Cannot run these tests, because this build lacks: ${missing}."
+            COMMAND "${CMAKE_COMMAND}" -E echo "Run make deps, and configure again with none of these options OFF."
+            COMMAND "${CMAKE_COMMAND}" -E false)
+    endif()
+endfunction()
+
+function(nebis_add_group_targets_)
+    get_property(tests GLOBAL PROPERTY NEBIS_TEST_NAMES)
+    foreach(test IN LISTS tests)
+        nebis_add_collection_(test-${test} NEBIS_TEST_${test}_NEEDS)
+    endforeach()
+    list(JOIN tests "\n" tests)
+    file(WRITE "${Nebis_BINARY_DIR}/test-names.txt" "${tests}\n")
+
+    # The gate compiles every driver and adapter whose library is installed, but it needs none of the optional ones.
+    get_property(libraries GLOBAL PROPERTY NEBIS_LIBRARIES)
+    set_property(GLOBAL APPEND PROPERTY NEBIS_GROUP_gate_TESTS ${libraries})
+    foreach(group IN LISTS NEBIS_GROUPS)
+        nebis_add_collection_(group_${group}_tests NEBIS_GROUP_${group}_TESTS)
+        nebis_require_parts_(group_${group}_tests JNI_INCLUDE BUILD_DASHBOARD BUILD_EXAMPLES BUILD_PROOF)
+        if(NOT group STREQUAL "gate" AND NOT NEBIS_SANITIZE)
+            nebis_require_parts_(group_${group}_tests WITH_KAFKA WITH_RABBITMQ WITH_ROCKETMQ WITH_GRPC WITH_COAP
+                                 WITH_MONGODB BUILD_BENCH HAS_LIBRARIES)
+        endif()
+    endforeach()
 endfunction()

@@ -31,9 +31,6 @@ set(NEBIS_BEYOND_C_API
 function(nebis_library target type)
     foreach(source IN LISTS ARGN)
         nebis_kind_of_(kind "${source}")
-        if(NEBIS_LARGE_BATCHES AND NOT NEBIS_C_API_ONLY)
-            set(kind plain)
-        endif()
         list(APPEND sources_${kind} "${source}")
     endforeach()
     # The extra kinds come last, so that builds with and without them share their other objects.
@@ -67,8 +64,8 @@ endfunction()
 
 # nebis_optimize(<target> <hot|plain|cold>)
 function(nebis_optimize target kind)
-    # Optimizing instrumented code is slow. It pays for the request path, and for what a fuzzer runs many times.
-    if(NEBIS_SANITIZE AND (kind MATCHES "^cold" OR (kind MATCHES "^plain" AND NOT NEBIS_SANITIZE MATCHES "fuzzer")))
+    # In a build for tests, optimizing pays only for the request path, and for what a fuzzer runs many times.
+    if(kind MATCHES "^cold" OR (kind MATCHES "^plain" AND NOT NEBIS_SANITIZE MATCHES "fuzzer"))
         target_compile_options(${target} PRIVATE ${NEBIS_UNOPTIMIZED})
     endif()
     if(kind MATCHES "^cold")

@@ -8,11 +8,6 @@ if(PROJECT_IS_TOP_LEVEL)
     add_custom_target(generated_sources)
 endif()
 
-# Every test is in one tier: 1 is `make test`, 2 is what `make test-all` adds, and 3 is `make test-long`. The test gets the
-# label tier<N>, and the target tier<N>_tests builds what it runs. A folder sets NEBIS_TIER for its own tests, and the
-# argument TIER overrides that. A test with the label `long` is always in tier 3.
-set(NEBIS_TIER 2)
-include(NebisGroups)
 include(NebisSources)
 
 # nebis_core_part(<name> SOURCES <cpp>... [LINK <third-party library>...])
@@ -85,24 +80,25 @@ function(nebis_program name)
 endfunction()
 
 # nebis_test(<name> SOURCES <cpp>... [LINK <library>...] LABELS <unit|parser|race|kill|integration|regress|golden|long>...
-#            [TIMEOUT <seconds of one case>] [SERIAL] [PROCESSORS <places of ctest's -j>] [TOGETHER]
-#            [ENVIRONMENT <NAME=value>...] [TIER <1|2|3>])
+#            [SERIAL] [PROCESSORS <places of ctest's -j>] [TOGETHER] [ENVIRONMENT <NAME=value>...]
+#            [LONG] [TIMEOUT <seconds of one case>])
 # A GoogleTest program (its main comes from gmock_main) whose cases become tests named Suite.Case. TOGETHER: one test
 # named as the program, all cases in one process, for those that share servers which take long to start.
-# Without NEBIS_BUILD_TESTS it does nothing.
+# LONG, or the label `long`, puts it into `make test-long`. Any other test has its group from tests/groups.cmake, and its
+# TIMEOUT from tests/seconds.txt. Without NEBIS_BUILD_TESTS it does nothing.
 function(nebis_test name)
     if(NOT NEBIS_BUILD_TESTS)
         return()
     endif()
-    cmake_parse_arguments(PARSE_ARGV 1 arg "SERIAL;TOGETHER" "TIMEOUT;PROCESSORS;TIER" "SOURCES;LINK;LABELS;ENVIRONMENT")
+    cmake_parse_arguments(PARSE_ARGV 1 arg "SERIAL;TOGETHER;LONG" "TIMEOUT;PROCESSORS" "SOURCES;LINK;LABELS;ENVIRONMENT")
     nebis_check_arguments_("nebis_test(${name})")
     nebis_test_defaults_()
     nebis_program(${name} SOURCES ${arg_SOURCES} LINK ${arg_LINK} GTest::gmock_main GTest::gmock GTest::gtest)
     target_compile_options(${name} PRIVATE ${NEBIS_UNOPTIMIZED})
     target_include_directories(${name} PRIVATE "${Nebis_SOURCE_DIR}/tests")
-    set_target_properties(${name} PROPERTIES NEBIS_TIER ${arg_TIER})
+    set_target_properties(${name} PROPERTIES NEBIS_LONG ${arg_LONG})
     set_property(GLOBAL APPEND PROPERTY NEBIS_GOOGLETEST_TESTS ${name})
-    nebis_built_by_tier_(${name})
+    nebis_built_for_test_(${name})
     nebis_built_by_presets_(${name})
     if(arg_TOGETHER)
         nebis_add_test_(${name})
@@ -112,7 +108,7 @@ function(nebis_test name)
     # that ctest reads after the discovery.
     set(properties "ENVIRONMENT [==[${arg_ENVIRONMENT}]==]")
     if(arg_SERIAL)
-        string(APPEND properties " RUN_SERIAL TRUE FIXTURES_REQUIRED quiet")
+        string(APPEND properties " RUN_SERIAL TRUE")
     endif()
     if(arg_PROCESSORS)
         string(APPEND properties " PROCESSORS ${arg_PROCESSORS}")
@@ -132,7 +128,7 @@ function(nebis_test name)
 endfunction()
 
 # nebis_test_suites(<program> SUITES <suite>... LABELS <label>... [TIMEOUT <seconds of one case>])
-# Gives these suites of a nebis_test program their own labels and time limit. They stay in the program's tier.
+# Gives these suites of a nebis_test program their own labels and time limit. They stay in the program's group.
 function(nebis_test_suites name)
     if(NOT NEBIS_BUILD_TESTS)
         return()
@@ -140,7 +136,7 @@ function(nebis_test_suites name)
     cmake_parse_arguments(PARSE_ARGV 1 arg "" "TIMEOUT" "SUITES;LABELS")
     nebis_check_arguments_("nebis_test_suites(${name})")
     set(file "${CMAKE_CURRENT_BINARY_DIR}/${name}_properties.cmake")
-    get_target_property(arg_TIER ${name} NEBIS_TIER)
+    get_target_property(arg_LONG ${name} NEBIS_LONG)
     if(NOT EXISTS "${file}" OR "long" IN_LIST arg_LABELS)
         message(FATAL_ERROR "nebis_test_suites(${name}): a TOGETHER or long suite needs a program of its own")
     endif()
@@ -152,7 +148,7 @@ if(@name@_TESTS)
     foreach(suite @arg_SUITES@)
         set(cases ${@name@_TESTS})
         list(FILTER cases INCLUDE REGEX "^([A-Za-z0-9_]+/)?${suite}[.]")
-        if(NOT cases)  # not an error, because a program of another tier may be out of date
+        if(NOT cases)  # not an error, because a program of another group may be out of date
             message(WARNING "@name@ has no suite ${suite}; rebuild it, or correct its nebis_test_suites call")
             continue()
         endif()
@@ -166,16 +162,16 @@ endif()
     file(WRITE "${file}" "${text}")
 endfunction()
 
-# nebis_script_test(<name> COMMAND <command> <argument>... LABELS <label>... [TIMEOUT <seconds>] [SERIAL]
-#                   [PROCESSORS <places of ctest's -j>] [ENVIRONMENT <NAME=value>...] [TIER <1|2|3>]
-#                   [NEEDS <target>...])
-# Anything that passes by exiting with 0; runs in the build folder. Its tier builds the command if that is a target, the
+# nebis_script_test(<name> COMMAND <command> <argument>... LABELS <label>... [SERIAL]
+#                   [PROCESSORS <places of ctest's -j>] [ENVIRONMENT <NAME=value>...] [NEEDS <target>...]
+#                   [LONG] [TIMEOUT <seconds>])
+# Anything that passes by exiting with 0; runs in the build folder. Its group builds the command if that is a target, the
 # targets in $<TARGET_FILE:…> and $<TARGET_FILE_DIR:…>, and those in NEEDS.
 function(nebis_script_test name)
     if(NOT NEBIS_BUILD_TESTS)
         return()
     endif()
-    cmake_parse_arguments(PARSE_ARGV 1 arg "SERIAL" "TIMEOUT;PROCESSORS;TIER" "COMMAND;LABELS;ENVIRONMENT;NEEDS")
+    cmake_parse_arguments(PARSE_ARGV 1 arg "SERIAL;LONG" "TIMEOUT;PROCESSORS" "COMMAND;LABELS;ENVIRONMENT;NEEDS")
     nebis_check_arguments_("nebis_script_test(${name})")
     nebis_test_defaults_()
     if(IS_DIRECTORY "${Nebis_SOURCE_DIR}/build/deps/usr/include")  # for tests that call the compiler themselves
@@ -188,14 +184,14 @@ function(nebis_script_test name)
     endif()
     string(REGEX MATCHALL "<TARGET_FILE(_DIR)?:[^>]+" named "${arg_COMMAND};${arg_ENVIRONMENT}")
     list(TRANSFORM named REPLACE "^<[A-Z_]+:" "")
-    nebis_built_by_tier_(${named} ${arg_NEEDS})
+    nebis_built_for_test_(${named} ${arg_NEEDS})
     nebis_add_test_(${arg_COMMAND})
 endfunction()
 
 # nebis_fuzz(<name> SOURCES <cpp with LLVMFuzzerTestOneInput>... [LINK <library>...] [CORPUS <folder>])
 # With the preset fuzz: a libFuzzer program. With every other preset: a test (labels unit, parser) that feeds it the files of
 # its corpus once, so that a crash file found by the fuzzer is a regression test as soon as it is committed; and for a
-# second new inputs made of them.
+# second new inputs made of them. `make test-long` does the same with a new seed.
 function(nebis_fuzz name)
     cmake_parse_arguments(PARSE_ARGV 1 arg "" "CORPUS" "SOURCES;LINK")
     nebis_check_arguments_("nebis_fuzz(${name})")
@@ -208,8 +204,8 @@ function(nebis_fuzz name)
         target_compile_options(${name} PRIVATE ${NEBIS_UNOPTIMIZED})
         if(NEBIS_BUILD_TESTS AND arg_CORPUS)
             cmake_path(ABSOLUTE_PATH arg_CORPUS)
-            nebis_script_test(${name}.corpus COMMAND ${name} --seconds 1 "${arg_CORPUS}" LABELS unit parser
-                              TIMEOUT 120)
+            nebis_script_test(${name}.corpus COMMAND ${name} --seconds 1 --seed 1 "${arg_CORPUS}" LABELS unit parser)
+            nebis_script_test(${name}.new_seed COMMAND ${name} --seconds 1 "${arg_CORPUS}" LABELS unit LONG)
         endif()
     endif()
 endfunction()
@@ -243,21 +239,15 @@ endfunction()
 
 # nebis_finish(): the steps that need every target; the last line of the root CMakeLists.txt.
 function(nebis_finish)
-    # The targets of the build presets, the tiers and the groups. googletest_tests is every GoogleTest program.
-    list(TRANSFORM NEBIS_GROUPS PREPEND group_ OUTPUT_VARIABLE groups)
-    foreach(kind IN ITEMS sanitize unit race parser coverage fuzz tier1 tier2 tier3 googletest ${groups})
-        string(TOUPPER ${kind} upper)
-        get_property(tests GLOBAL PROPERTY NEBIS_${upper}_TESTS)
-        list(REMOVE_DUPLICATES tests)
-        if(PROJECT_IS_TOP_LEVEL)
-            add_custom_target(${kind}_tests)
-            if(tests)
-                add_dependencies(${kind}_tests ${tests})
-            endif()
-        endif()
-    endforeach()
     if(PROJECT_IS_TOP_LEVEL)
-        nebis_require_all_parts_(tier2_tests tier3_tests)
+        # The targets of the build presets. googletest_tests is every GoogleTest program.
+        foreach(kind IN ITEMS sanitize unit coverage fuzz googletest)
+            string(TOUPPER ${kind} upper)
+            nebis_add_collection_(${kind}_tests NEBIS_${upper}_TESTS)
+        endforeach()
+    endif()
+    if(NEBIS_BUILD_TESTS)
+        nebis_add_group_targets_()
     endif()
     if(NOT NEBIS_INSTALL)
         return()
@@ -306,32 +296,16 @@ function(nebis_keep_function_ result function)
     set(${result} "-Wl,--undefined=${symbol}ERNS_7DriversE" PARENT_SCOPE)
 endfunction()
 
-# Tier 1 works without the optional parts. The given targets fail instead, so that no suite is left out unnoticed.
-function(nebis_require_all_parts_)
-    set(missing "")
-    foreach(option IN ITEMS WITH_KAFKA WITH_RABBITMQ WITH_ROCKETMQ WITH_GRPC WITH_COAP BUILD_DASHBOARD BUILD_TESTS
-                            BUILD_EXAMPLES BUILD_PROOF BUILD_BENCH WITH_MONGODB HAS_LIBRARIES)
-        if(NOT NEBIS_${option})
-            list(APPEND missing NEBIS_${option})
-        endif()
-    endforeach()
-    if(NOT TARGET nebis_jni)
-        list(APPEND missing "libnebis_jni.so")
+# A target that builds the targets in a global property.
+function(nebis_add_collection_ target property)
+    get_property(members GLOBAL PROPERTY ${property})
+    list(REMOVE_DUPLICATES members)
+    add_custom_target(${target})
+    if(members)
+        add_dependencies(${target} ${members})
     endif()
-    add_custom_target(all_parts)
-    if(missing)
-        list(JOIN missing ", " missing)
-        add_custom_command(TARGET all_parts POST_BUILD VERBATIM
-            COMMAND "${CMAKE_COMMAND}" -E echo "Cannot run all tests, because this build lacks: ${missing}."
-            COMMAND "${CMAKE_COMMAND}" -E echo "Run make deps, and configure again with none of these options OFF."
-            COMMAND "${CMAKE_COMMAND}" -E false)
-    endif()
-    foreach(target IN LISTS ARGN)
-        add_dependencies(${target} all_parts)
-    endforeach()
 endfunction()
 
-# Sanitized and unoptimized programs are slow, so the limits grow with them.
 macro(nebis_test_defaults_)
     if(NOT arg_LABELS)
         message(FATAL_ERROR "${name}: a test needs LABELS")
@@ -341,23 +315,24 @@ macro(nebis_test_defaults_)
         list(APPEND arg_LABELS parser)
         list(REMOVE_DUPLICATES arg_LABELS)
     endif()
-    if("long" IN_LIST arg_LABELS)
-        set(arg_TIER 3)
-    elseif(NOT DEFINED arg_TIER)
-        set(arg_TIER ${NEBIS_TIER})
-    endif()
-    if(NOT arg_TIER MATCHES "^[123]$")
-        message(FATAL_ERROR "${name}: TIER is '${arg_TIER}', but must be 1, 2 or 3")
-    endif()
-    list(APPEND arg_LABELS tier${arg_TIER})
-    if(arg_TIER EQUAL 2)
-        nebis_group_of_(group_ "${folder_}" ${name})
-        list(APPEND arg_LABELS group-${group_})
-    endif()
     list(APPEND arg_ENVIRONMENT "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")  # empty databases, made once
-    if(NOT arg_TIMEOUT)
-        set(arg_TIMEOUT 60)
+    if("long" IN_LIST arg_LABELS)
+        set(groups_ long)
+    elseif(arg_LONG)
+        nebis_groups_by_label_(groups_ ${arg_LABELS})
+        list(APPEND groups_ long)
+    elseif(arg_TIMEOUT)
+        message(FATAL_ERROR "${name}: only a long test takes TIMEOUT. Put its usual time into tests/seconds.txt.")
+    else()
+        nebis_groups_of_(groups_ ${name} "${folder_}" ${arg_LABELS})
+        list(APPEND arg_ENVIRONMENT RC_PARAMS=seed=1)  # RapidCheck generates the same values in every run
     endif()
+    list(TRANSFORM groups_ PREPEND group- OUTPUT_VARIABLE group_labels_)
+    list(APPEND arg_LABELS ${group_labels_} test-${name})
+    if(NOT arg_TIMEOUT)
+        nebis_time_limit_(arg_TIMEOUT ${name})
+    endif()
+    # Sanitized and unoptimized programs are slow, so the limits grow with them.
     if(NEBIS_SANITIZE)
         math(EXPR arg_TIMEOUT "${arg_TIMEOUT} * 4")
     elseif(CMAKE_CXX_FLAGS_DEBUG MATCHES "-O0" AND CMAKE_BUILD_TYPE STREQUAL "Debug")
@@ -368,18 +343,31 @@ macro(nebis_test_defaults_)
     set(cost_ ${arg_TIMEOUT})
     if(arg_PROCESSORS)
         math(EXPR cost_ "${cost_} + 10000")
-    elseif(arg_TOGETHER)  # it runs many cases within one limit
-        math(EXPR cost_ "${cost_} * 2")
+    elseif(arg_TOGETHER OR arg_COMMAND)  # these run many cases
+        math(EXPR cost_ "${cost_} + 1")
     endif()
 endmacro()
 
-# The test's tier and group build these targets.
-macro(nebis_built_by_tier_)
-    set_property(GLOBAL APPEND PROPERTY NEBIS_TIER${arg_TIER}_TESTS ${ARGN})
-    if(arg_TIER EQUAL 2)
-        string(TOUPPER ${group_} upper_)
-        set_property(GLOBAL APPEND PROPERTY NEBIS_GROUP_${upper_}_TESTS ${ARGN})
+# A limit only detects a hang, so it is ten times the test's usual time.
+function(nebis_time_limit_ result test)
+    set(table "${Nebis_SOURCE_DIR}/tests/seconds.txt")
+    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS "${table}")
+    file(STRINGS "${table}" row REGEX "^${test} ")
+    set(usual 30)
+    if(row MATCHES " ([0-9]+)$")
+        set(usual ${CMAKE_MATCH_1})
     endif()
+    math(EXPR limit "${usual} * 10")
+    set(${result} ${limit} PARENT_SCOPE)
+endfunction()
+
+# The test's own target, test-<name>, and its groups build these targets.
+macro(nebis_built_for_test_)
+    set_property(GLOBAL APPEND PROPERTY NEBIS_TEST_NAMES ${name})
+    set_property(GLOBAL APPEND PROPERTY NEBIS_TEST_${name}_NEEDS ${ARGN})
+    foreach(group_ IN LISTS groups_)
+        set_property(GLOBAL APPEND PROPERTY NEBIS_GROUP_${group_}_TESTS ${ARGN})
+    endforeach()
 endmacro()
 
 # The presets that run a test by one of its labels build what it runs.
@@ -389,12 +377,6 @@ macro(nebis_built_by_presets_ program)
     endif()
     if("unit" IN_LIST arg_LABELS)
         set_property(GLOBAL APPEND PROPERTY NEBIS_UNIT_TESTS ${program})
-    endif()
-    if("race" IN_LIST arg_LABELS AND NOT "long" IN_LIST arg_LABELS)
-        set_property(GLOBAL APPEND PROPERTY NEBIS_RACE_TESTS ${program})
-    endif()
-    if("parser" IN_LIST arg_LABELS AND NOT "long" IN_LIST arg_LABELS)
-        set_property(GLOBAL APPEND PROPERTY NEBIS_PARSER_TESTS ${program})
     endif()
     if(arg_LABELS MATCHES "(^|;)(unit|regress)(;|$)")
         set_property(GLOBAL APPEND PROPERTY NEBIS_COVERAGE_TESTS ${program})
@@ -407,7 +389,7 @@ macro(nebis_add_test_)
     set_tests_properties(${name} PROPERTIES TIMEOUT ${arg_TIMEOUT} COST ${cost_} LABELS "${arg_LABELS}"
                                             ENVIRONMENT "${arg_ENVIRONMENT}")
     if(arg_SERIAL)
-        set_tests_properties(${name} PROPERTIES RUN_SERIAL TRUE FIXTURES_REQUIRED quiet)
+        set_tests_properties(${name} PROPERTIES RUN_SERIAL TRUE)
     endif()
     if(arg_PROCESSORS)
         set_tests_properties(${name} PROPERTIES PROCESSORS ${arg_PROCESSORS})

@@ -21,14 +21,14 @@ nebis_program(payments_fixed SOURCES tutorial/payments_fixed.cpp LINK Nebis::sta
 if(TARGET Drogon::Drogon)
     add_subdirectory(drogon)
     nebis_script_test(example.drogon COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/drogon/run" $<TARGET_FILE:drogon_orders> --kills 2
-                      LABELS integration TIMEOUT 600)
+                      LABELS integration)
 endif()
 if(NEBIS_HAS_LIBRARIES)
     add_subdirectory(httplib)
     nebis_script_test(example.httplib
         COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run --strict postgres -- "${CMAKE_CURRENT_SOURCE_DIR}/httplib/check"
                 $<TARGET_FILE:httplib_orders>
-        LABELS integration TIMEOUT 120)
+        LABELS integration)
 endif()
 
 add_subdirectory(01_wrap_a_function)
@@ -55,8 +55,8 @@ nebis_script_test(example.tutorial
     COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run --strict postgres -- "${CMAKE_CURRENT_SOURCE_DIR}/tutorial/check"
             $<TARGET_FILE_DIR:charge>
     NEEDS server orders nebis
-    LABELS integration TIMEOUT 120)
+    LABELS integration)
 nebis_script_test(example.readme COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/tutorial/check-readme" $<TARGET_FILE:payments>
                                          $<TARGET_FILE:payments_fixed>
-                  LABELS integration TIMEOUT 120)
-nebis_script_test(example.snippets COMMAND "${Nebis_SOURCE_DIR}/tools/snippets" LABELS golden TIER 1)
+                  LABELS integration)
+nebis_script_test(example.snippets COMMAND "${Nebis_SOURCE_DIR}/tools/snippets" LABELS golden)

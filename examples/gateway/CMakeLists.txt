@@ -6,4 +6,4 @@ endif()
 nebis_program(nebis-gateway-show SOURCES show.cpp traffic.cpp LINK nebis_order_launch Boost::json CLI11::CLI11)
 add_dependencies(nebis-gateway-show nebis)
 nebis_script_test(gateway_show COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/check" $<TARGET_FILE:nebis-gateway-show>
-                  LABELS integration TIMEOUT 180)
+                  LABELS integration)

@@ -26,9 +26,9 @@ nebis_program(nebis-flaky-bank SOURCES bank/main.cpp bank/ledger.cpp LINK Boost:
 
 nebis_program(nebis-order-show SOURCES show/main.cpp show/stage.cpp LINK nebis_order_launch Boost::json CLI11::CLI11)
 add_dependencies(nebis-order-show nebis-order-service nebis-flaky-bank)
-nebis_script_test(order_show.once COMMAND nebis-order-show --once LABELS integration TIMEOUT 120 SERIAL)
+nebis_script_test(order_show.once COMMAND nebis-order-show --once LABELS integration SERIAL)
 nebis_script_test(order_show.serves COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/show/check" $<TARGET_FILE:nebis-order-show>
-                  LABELS integration TIMEOUT 120 SERIAL)
+                  LABELS integration SERIAL)
 
 # Real servers and what befalls them; the torture uses them, too.
 add_library(nebis_order_servers STATIC cluster/redis_group.cpp "${Nebis_SOURCE_DIR}/tests/support/servers.cpp")
@@ -37,7 +37,7 @@ target_link_libraries(nebis_order_servers PRIVATE nebis_flags nebis_source_dir P
 
 # A bank that pays when nobody waits for it any more.
 nebis_test(order_payments_test SOURCES payments_test.cpp LINK nebis_order_launch nebis_source_dir Boost::json
-           LABELS integration TIMEOUT 60)
+           LABELS integration)
 if(TARGET order_payments_test)
     add_dependencies(order_payments_test nebis-order-service nebis-flaky-bank)
 endif()
@@ -50,11 +50,11 @@ target_include_directories(nebis-order-cluster SYSTEM PRIVATE "${NEBIS_MARIADB_I
 add_dependencies(nebis-order-cluster nebis-order-service nebis-flaky-bank)
 foreach(store IN ITEMS postgres mysql)
     nebis_script_test(order_cluster.${store} COMMAND nebis-order-cluster --store ${store} --orders 300 --seconds 15 --rounds 1
-                      LABELS integration TIMEOUT 240 PROCESSORS 2 TIER 3)
+                      LABELS integration TIMEOUT 240 PROCESSORS 2 LONG)
 endforeach()
 # The same without Nebis: the audit must find what Nebis prevents.
 nebis_script_test(order_cluster.audit_bites COMMAND nebis-order-cluster --orders 60 --seconds 2 --rounds 0 --set
-                  enforcement=off LABELS integration TIMEOUT 120 PROCESSORS 2 TIER 3)
+                  enforcement=off LABELS integration TIMEOUT 120 PROCESSORS 2 LONG)
 if(NEBIS_BUILD_TESTS)
     set_tests_properties(order_cluster.audit_bites PROPERTIES PASS_REGULAR_EXPRESSION "doubled=[1-9]")
 endif()

@@ -5,5 +5,4 @@ target_link_libraries(nebis_checker PRIVATE nebis_flags PUBLIC Nebis::core)
 nebis_test(checker_test
     SOURCES checker_test.cpp excuses_test.cpp purges_test.cpp remains_test.cpp steps_test.cpp
     LINK nebis_checker
-    LABELS unit
-    TIMEOUT 20)
+    LABELS unit)

@@ -3,8 +3,7 @@ nebis_test(nth_failure_test
     SOURCES nth_failure_test.cpp parts.cpp payments.cpp scarce_memory.cpp stage.cpp start_test.cpp straw_man_test.cpp till.cpp ways.cpp
             ways_test.cpp wire_memory_test.cpp
     LINK Nebis::core Nebis::memory Nebis::local nebis_strawman nebis_transport_http nebis_test_http
-    LABELS unit
-    TIMEOUT 60)
+    LABELS unit)
 if(TARGET nth_failure_test)
     target_include_directories(nth_failure_test PRIVATE "${Nebis_SOURCE_DIR}/tests" "${Nebis_SOURCE_DIR}/adapters/http")
     if(NEBIS_SANITIZE MATCHES "thread")

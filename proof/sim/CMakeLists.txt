@@ -35,6 +35,6 @@ target_link_libraries(nebis_simulator PRIVATE nebis_flags OpenSSL::Crypto promet
 nebis_program(nebis-sim SOURCES main.cpp LINK nebis_simulator CLI11::CLI11)
 
 nebis_test(simulator_test SOURCES flaws_test.cpp settings_test.cpp simulator_test.cpp slow_store_test.cpp programs/oracle_test.cpp programs/step_rules_test.cpp
-           LINK nebis_simulator LABELS unit TIMEOUT 120)
+           LINK nebis_simulator LABELS unit)
 nebis_script_test(sim.kept_seeds COMMAND nebis-sim --replay "${CMAKE_CURRENT_SOURCE_DIR}/seeds.txt" --jobs 1
-                  LABELS unit TIMEOUT 120)
+                  LABELS unit)

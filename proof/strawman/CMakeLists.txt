@@ -9,8 +9,8 @@ target_include_directories(nebis_strawman_engines SYSTEM PRIVATE "${NEBIS_MARIAD
 target_link_libraries(nebis_strawman_engines PRIVATE nebis_flags PostgreSQL::PostgreSQL mariadb
                                              PUBLIC nebis_strawman Nebis::redis_client)
 
-nebis_test(strawman_test SOURCES strawman_test.cpp strawman_race_test.cpp LINK nebis_strawman LABELS race TIMEOUT 60)
+nebis_test(strawman_test SOURCES strawman_test.cpp strawman_race_test.cpp LINK nebis_strawman LABELS race)
 nebis_test(strawman_conformance_test SOURCES strawman_conformance_test.cpp LINK nebis_strawman Nebis::conformance LABELS unit)
 nebis_test(strawman_servers_test SOURCES strawman_servers_test.cpp
            LINK nebis_strawman_engines nebis_checker nebis_test_redis nebis_test_postgres nebis_test_mariadb Nebis::redis
-           LABELS integration TIMEOUT 120)
+           LABELS integration)

@@ -28,52 +28,50 @@ target_compile_options(nebis-torture PRIVATE ${NEBIS_UNOPTIMIZED})
 target_compile_options(nebis-soak PRIVATE ${NEBIS_UNOPTIMIZED})
 
 # `make test-all` has one run for the library and one for the gateway. The other runs are in `make test-long`.
-set(NEBIS_TIER 3)
-nebis_script_test(torture.straw_man COMMAND nebis-torture --straw-man --seed 1 LABELS integration TIMEOUT 90)
+nebis_script_test(torture.straw_man COMMAND nebis-torture --straw-man --seed 1 LABELS integration TIMEOUT 90 LONG)
 nebis_script_test(torture.straw_man_on_servers COMMAND nebis-torture --straw-man --seed 1 --store postgres --gate redis
-                  LABELS integration TIMEOUT 120)
-nebis_script_test(torture.quick COMMAND nebis-torture --short --seed 20240817 LABELS kill TIMEOUT 240 SERIAL TIER 2)
+                  LABELS integration TIMEOUT 120 LONG)
+nebis_script_test(torture.quick COMMAND nebis-torture --short --seed 20240817 LABELS kill SERIAL)
 set_property(GLOBAL APPEND PROPERTY NEBIS_SANITIZE_TESTS nebis-torture)
 nebis_script_test(torture.stand_still COMMAND nebis-torture --store postgres --gate redis --stand-still --cycles 2
-                  LABELS integration TIMEOUT 240)
-nebis_script_test(torture.full_disk COMMAND nebis-torture --full-disk --cycles 6 LABELS integration TIMEOUT 240)
+                  LABELS integration TIMEOUT 240 LONG)
+nebis_script_test(torture.full_disk COMMAND nebis-torture --full-disk --cycles 6 LABELS integration TIMEOUT 240 LONG)
 foreach(store IN ITEMS postgres mysql redis)
     nebis_script_test(torture.full_disk_${store} COMMAND nebis-torture --full-disk --store ${store} --cycles 2
-                      LABELS integration TIMEOUT 240)
+                      LABELS integration TIMEOUT 240 LONG)
 endforeach()
-nebis_script_test(torture.steps COMMAND nebis-torture --mode steps --cycles 10 LABELS integration TIMEOUT 240)
-nebis_script_test(torture.starved COMMAND nebis-torture --starved --cycles 6 LABELS integration TIMEOUT 240)
+nebis_script_test(torture.steps COMMAND nebis-torture --mode steps --cycles 10 LABELS integration TIMEOUT 240 LONG)
+nebis_script_test(torture.starved COMMAND nebis-torture --starved --cycles 6 LABELS integration TIMEOUT 240 LONG)
 # A `thread_local` that needs a destructor ends a process that has no memory to note it: there is PerThread instead.
 nebis_script_test(torture.no_thread_local_ends_a_service
                   COMMAND bash -c "names=$('${CMAKE_NM}' -D --undefined-only $0) && grep -q pthread_setspecific <<<$names && ! grep __cxa_thread_atexit <<<$names"
                           $<TARGET_FILE:nebis-torture-service>
-                  LABELS integration)
-nebis_script_test(torture.partition COMMAND nebis-torture --partition --store mysql --cycles 2 LABELS integration TIMEOUT 240)
-nebis_script_test(torture.clocks COMMAND nebis-torture --clocks --gate zookeeper --cycles 6 LABELS integration TIMEOUT 240)
+                  LABELS integration LONG)
+nebis_script_test(torture.partition COMMAND nebis-torture --partition --store mysql --cycles 2 LABELS integration TIMEOUT 240 LONG)
+nebis_script_test(torture.clocks COMMAND nebis-torture --clocks --gate zookeeper --cycles 6 LABELS integration TIMEOUT 240 LONG)
 nebis_script_test(torture.opensearch COMMAND nebis-torture --store elasticsearch --cycles 10 --lease-millis 4000
-                  --patience-seconds 200 LABELS integration TIMEOUT 900 SERIAL)
-nebis_script_test(torture.locks COMMAND nebis-torture --gate zookeeper --cycles 4 LABELS integration TIMEOUT 240)
+                  --patience-seconds 200 LABELS integration TIMEOUT 900 SERIAL LONG)
+nebis_script_test(torture.locks COMMAND nebis-torture --gate zookeeper --cycles 4 LABELS integration TIMEOUT 240 LONG)
 nebis_script_test(torture.redis_store COMMAND nebis-torture --store redis --gate etcd --cycles 10 LABELS integration
-                  TIMEOUT 240)
+                  TIMEOUT 240 LONG)
 nebis_script_test(torture.unprotected_is_convicted COMMAND nebis-torture --unprotected --store redis --cycles 2
-                  LABELS integration TIMEOUT 240)
+                  LABELS integration TIMEOUT 240 LONG)
 if(TARGET nebis AND TARGET nebis_gateway)
     # Ten cycles contain every kind of fault.
-    nebis_script_test(torture.gateway COMMAND nebis-torture --gateway --cycles 10 NEEDS nebis LABELS integration
-                      TIMEOUT 240 TIER 2)
+    nebis_script_test(torture.gateway COMMAND nebis-torture --gateway --cycles 10 --seed 20240817 NEEDS nebis LABELS integration)
     nebis_script_test(torture.gateway_on_servers COMMAND nebis-torture --gateway --store postgres --gate redis --cycles 10
-                      NEEDS nebis LABELS integration TIMEOUT 240)
+                      NEEDS nebis LABELS integration TIMEOUT 240 LONG)
     nebis_script_test(torture.gateway_receipts COMMAND nebis-torture --gateway --receipts --store postgres --gate redis
-                      --cycles 10 NEEDS nebis LABELS integration TIMEOUT 240)
+                      --cycles 10 NEEDS nebis LABELS integration TIMEOUT 240 LONG)
     nebis_script_test(torture.gateway_unprotected_is_convicted COMMAND nebis-torture --gateway --unprotected --cycles 2
-                      NEEDS nebis LABELS integration TIMEOUT 240)
+                      NEEDS nebis LABELS integration TIMEOUT 240 LONG)
 endif()
 if(NEBIS_WITH_MONGODB)
     add_library(nebis_mongodb_witness STATIC mongodb_witness.cpp)
     target_link_libraries(nebis_mongodb_witness PRIVATE nebis_flags nebis_checker nebis_order_servers nebis_mongodb_client)
     target_link_libraries(nebis_torture_stage PRIVATE nebis_mongodb_witness)
     set_property(SOURCE document_stores.cpp APPEND PROPERTY COMPILE_DEFINITIONS NEBIS_WITH_MONGODB)
-    nebis_script_test(torture.mongodb COMMAND nebis-torture --store mongodb --cycles 10 LABELS integration TIMEOUT 600 SERIAL)
+    nebis_script_test(torture.mongodb COMMAND nebis-torture --store mongodb --cycles 10 LABELS integration TIMEOUT 600 SERIAL LONG)
 endif()
 # For `make chaos`, by the seed that it prints.
 foreach(store IN ITEMS postgres mysql)
@@ -85,17 +83,16 @@ nebis_script_test(torture.postgres COMMAND nebis-torture --short --store postgre
 nebis_script_test(torture.mysql COMMAND nebis-torture --short --store mysql --gate redis-sentinel LABELS long
                   TIMEOUT 1200 SERIAL)
 nebis_script_test(torture.matrix COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/matrix" $<TARGET_FILE:nebis-torture> --cycles 1
-                  --store sqlite mysql --gate local --trouble full-disk clocks LABELS integration TIMEOUT 240)
+                  --store sqlite mysql --gate local --trouble full-disk clocks LABELS integration TIMEOUT 240 LONG)
 # Two services, their servers and up to 16 clients.
-nebis_test(torture_services_test SOURCES services_test.cpp at_rest_test.cpp LINK nebis_torture_stage LABELS integration TIMEOUT 240
-           PROCESSORS 2 TIER 2)
-nebis_test(torture_partition_test SOURCES partition_test.cpp LINK nebis_torture_stage LABELS integration TIMEOUT 240
-           TIER 2)
+nebis_test(torture_services_test SOURCES services_test.cpp at_rest_test.cpp LINK nebis_torture_stage LABELS integration
+           PROCESSORS 2)
+nebis_test(torture_partition_test SOURCES partition_test.cpp LINK nebis_torture_stage LABELS integration)
 
-nebis_test(drift_test SOURCES drift_test.cpp vitals_test.cpp drift.cpp vitals.cpp LABELS unit TIER 2)
-nebis_script_test(soak.quick COMMAND nebis-soak --time 20 --claim before LABELS integration TIMEOUT 240 SERIAL)
+nebis_test(drift_test SOURCES drift_test.cpp vitals_test.cpp drift.cpp vitals.cpp LABELS unit)
+nebis_script_test(soak.quick COMMAND nebis-soak --time 20 --claim before LABELS integration TIMEOUT 240 SERIAL LONG)
 nebis_script_test(soak.leaks_are_convicted COMMAND nebis-soak --time 14 --claim before --leak LABELS integration TIMEOUT 240
-                  SERIAL)
-nebis_script_test(soak.straw_man COMMAND nebis-soak --straw-man --seed 2 LABELS integration TIMEOUT 90)
+                  SERIAL LONG)
+nebis_script_test(soak.straw_man COMMAND nebis-soak --straw-man --seed 2 LABELS integration TIMEOUT 90 LONG)
 
-nebis_test(load_test SOURCES load_test.cpp transactions_test.cpp LINK nebis_torture_stage LABELS unit TIMEOUT 60 TIER 2)
+nebis_test(load_test SOURCES load_test.cpp transactions_test.cpp LINK nebis_torture_stage LABELS unit)

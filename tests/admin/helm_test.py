@@ -10,9 +10,9 @@ from postgres_login import create_login, set_password
 from support import eventually
 
 sys.path.append(str(ROOT / "tools"))
-from server_kinds import conda
+import downloads
 
-HELM = os.environ.get("NEBIS_HELM") or conda.install("kubernetes-helm", "4", "set NEBIS_HELM") / "bin/helm"
+HELM = downloads.helm()
 CHART = ROOT / "deploy/helm/nebis"
 DOCUMENTED = re.findall(r"--set (\S+)", (ROOT / "docs/install.md").read_text())
 

@@ -1,5 +1,3 @@
-set(NEBIS_TIER 1)
-
 nebis_program(compat_user_0_1 SOURCES 0.1.0/user.cpp LINK Nebis::starter)
 nebis_program(compat_user_0_2 SOURCES 0.2.0/user.cpp LINK Nebis::starter)
 nebis_program(compat_user_0_3 SOURCES 0.3.0/user.cpp LINK Nebis::starter)
@@ -16,15 +14,12 @@ target_compile_options(compat_user_0_8 PRIVATE -w)
 # These must compile with only the headers that they include.
 set_target_properties(compat_user_0_8 compat_user_0_9 PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
 
-# The runs of the last two releases also use the programs of all earlier ones.
+# A run also uses the programs of all earlier releases.
 function(nebis_compat_test release part)
-    if(release VERSION_LESS 0.8.0)
-        set(NEBIS_TIER 2)
-    endif()
     nebis_script_test(compat.${release}.${part}
         COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/run" $<TARGET_FILE_DIR:nebis> ${release} ${part}
         NEEDS ${compat_users} nebis_c
-        LABELS integration TIMEOUT 180)
+        LABELS integration)
 endfunction()
 
 if(NEBIS_BUILD_APPS)

@@ -1,12 +1,11 @@
 set(compile ${CMAKE_CXX_COMPILER} -std=c++20 -fsyntax-only "-I${Nebis_SOURCE_DIR}/include"
             "${CMAKE_CURRENT_SOURCE_DIR}/codec.cpp")
-nebis_script_test(compile.codec_is_found COMMAND ${compile} LABELS unit TIMEOUT 120)
-nebis_script_test(compile.no_codec_is_told_in_a_sentence COMMAND ${compile} -DNO_CODEC LABELS unit TIMEOUT 120)
-nebis_script_test(compile.no_json_is_told_in_a_sentence COMMAND ${compile} -DNO_JSON LABELS unit TIMEOUT 120)
+nebis_script_test(compile.codec_is_found COMMAND ${compile} LABELS unit)
+nebis_script_test(compile.no_codec_is_told_in_a_sentence COMMAND ${compile} -DNO_CODEC LABELS unit)
+nebis_script_test(compile.no_json_is_told_in_a_sentence COMMAND ${compile} -DNO_JSON LABELS unit)
 foreach(kind GENERIC MEMBER)
     string(TOLOWER ${kind} word)
-    nebis_script_test(compile.a_${word}_callable_is_told_in_a_sentence COMMAND ${compile} -D${kind} LABELS unit
-                      TIMEOUT 120)
+    nebis_script_test(compile.a_${word}_callable_is_told_in_a_sentence COMMAND ${compile} -D${kind} LABELS unit)
     if(NEBIS_BUILD_TESTS)
         set_tests_properties(compile.a_${word}_callable_is_told_in_a_sentence PROPERTIES PASS_REGULAR_EXPRESSION
                              "error: [^\n]*nebis: cannot deduce the parameters of this callable")
@@ -21,10 +20,10 @@ endif()
 
 list(POP_BACK compile)
 list(APPEND compile -std=gnu++20 "${CMAKE_CURRENT_SOURCE_DIR}/shapes.cpp")
-nebis_script_test(compile.shapes_that_work_compile COMMAND ${compile} LABELS unit TIMEOUT 120)
+nebis_script_test(compile.shapes_that_work_compile COMMAND ${compile} LABELS unit)
 foreach(kind NESTED_ARGUMENT VIEW_IN_RESULT MEMBER_LEFT_OUT)
     string(TOLOWER "compile.${kind}_is_one_error" name)
-    nebis_script_test(${name} COMMAND ${compile} -D${kind} LABELS unit TIMEOUT 120)
+    nebis_script_test(${name} COMMAND ${compile} -D${kind} LABELS unit)
     if(NEBIS_BUILD_TESTS)
         set_tests_properties(${name} PROPERTIES PASS_REGULAR_EXPRESSION "error: [^\n]*nebis: "
                                                 FAIL_REGULAR_EXPRESSION "error: .*error: ")
@@ -34,7 +33,7 @@ endforeach()
 list(POP_BACK compile)
 function(nebis_mistake_test name flag advice)
     nebis_script_test(compile.${name} COMMAND ${compile} ${flag} "${CMAKE_CURRENT_SOURCE_DIR}/mistakes.cpp"
-                      LABELS unit TIMEOUT 120)
+                      LABELS unit)
     set_tests_properties(compile.${name} PROPERTIES PASS_REGULAR_EXPRESSION "error: [^\n]*nebis[^\n]*${advice}"
                                                     FAIL_REGULAR_EXPRESSION "error: .*error: ")
 endfunction()

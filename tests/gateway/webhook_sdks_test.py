@@ -3,13 +3,9 @@
 
 The first run installs webhook_sdks.txt from PyPI into ~/.cache/nebis.
 """
-import fcntl
-import hashlib
 import os
-import subprocess
 import sys
 import urllib.parse
-import venv
 from collections.abc import Callable
 from importlib import import_module
 from pathlib import Path
@@ -17,20 +13,14 @@ from pathlib import Path
 from deliveries import SECRET, WebhookTest
 from support import HERE, main
 
+sys.path.append(str(HERE.parents[1] / "tools"))
+import downloads
+
 
 def enter_environment() -> None:
-    requirements = HERE / "webhook_sdks.txt"
-    cache = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "nebis"
-    folder = cache / f"webhook-sdks-{hashlib.sha256(requirements.read_bytes() + sys.version.encode()).hexdigest()[:12]}"
+    folder = downloads.webhook_sdks()
     if Path(sys.prefix).name == folder.name:
         return
-    cache.mkdir(parents=True, exist_ok=True)
-    with (cache / "webhook-sdks.lock").open("w") as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)
-        if not (folder / "complete").exists():
-            venv.create(folder, clear=True, with_pip=True)
-            subprocess.check_call([folder / "bin/pip", "install", "--quiet", "--no-compile", "-r", requirements])
-            (folder / "complete").touch()
     os.execv(folder / "bin/python", [folder / "bin/python", *sys.argv])
 
 

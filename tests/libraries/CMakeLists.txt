@@ -17,4 +17,4 @@ set_target_properties(library_values_test httplib_server newer_httplib_server dr
 nebis_script_test(libraries.servers
     COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run --strict postgres mariadb --
             "${CMAKE_CURRENT_SOURCE_DIR}/servers_test.py" $<TARGET_FILE_DIR:nebis>
-    NEEDS httplib_server newer_httplib_server drogon_server LABELS integration TIMEOUT 900)
+    NEEDS httplib_server newer_httplib_server drogon_server LABELS integration)

@@ -16,7 +16,7 @@ endif()
 function(nebis_broker_test broker)
     cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "SOURCES;LINK")
     nebis_test(${broker}_test SOURCES ${arg_SOURCES} LINK nebis_messaging_suite ${arg_LINK}
-               LABELS integration TOGETHER TIMEOUT 400 PROCESSORS 2)
+               LABELS integration TOGETHER PROCESSORS 2)
     nebis_script_test(${broker}.chaos COMMAND ${broker}_test --chaos 10000 LABELS long TIMEOUT 1200 PROCESSORS 2)
     nebis_script_test(${broker}.crashes COMMAND ${broker}_test --gtest_filter=ConsumerCrashes.* LABELS long TIMEOUT 600)
 endfunction()
@@ -50,6 +50,6 @@ if(TARGET Nebis::rocketmq)
     target_link_libraries(nebis_test_rocketmq PRIVATE nebis_flags
                           PUBLIC Nebis::rocketmq nebis_test_servers protobuf::libprotobuf)
     nebis_broker_test(rocketmq SOURCES rocketmq_test.cpp LINK nebis_test_rocketmq ZLIB::ZLIB)
-    # The proxy's calls at start-up have fixed time limits, which it misses beside a compiler.
-    set_tests_properties(rocketmq_test PROPERTIES RUN_SERIAL TRUE FIXTURES_REQUIRED quiet)
+    # The proxy's calls at start-up have fixed time limits, which it misses on a busy machine.
+    set_tests_properties(rocketmq_test PROPERTIES RUN_SERIAL TRUE)
 endif()

@@ -1,5 +1,4 @@
 # One program without GoogleTest, so that tools/portable can build it for every target.
-set(NEBIS_TIER 1)
 add_library(platform_cases OBJECT main.cpp format_cases.cpp library_cases.cpp system_cases.cpp)
 target_include_directories(platform_cases PRIVATE ${NEBIS_PRIVATE_INCLUDES} "${Nebis_SOURCE_DIR}/bindings/c/include")
 target_link_libraries(platform_cases PRIVATE nebis_flags Nebis::core)
@@ -11,7 +10,7 @@ if(NEBIS_PORTABLE)
 endif()
 
 nebis_program(platform_test SOURCES $<TARGET_OBJECTS:platform_cases> LINK nebis_c_static Nebis::core)
-nebis_script_test(platform.linux COMMAND platform_test LABELS integration TIMEOUT 120)
+nebis_script_test(platform.linux COMMAND platform_test LABELS integration)
 nebis_script_test(platform.portable_sources COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/portable_sources_test.py" LABELS integration)
 
 # The same on the code for macOS. The linker prefers these objects to those in Nebis::core, so the engine uses them too.
@@ -20,4 +19,4 @@ list(TRANSFORM layer PREPEND "${Nebis_SOURCE_DIR}/src/base/platform/")
 nebis_program(platform_generic_test SOURCES $<TARGET_OBJECTS:platform_cases> ${layer}
               "${Nebis_SOURCE_DIR}/src/base/platform/posix_thread_stack.cpp" LINK nebis_c_static Nebis::core)
 target_compile_definitions(platform_generic_test PRIVATE NEBIS_GENERIC_POSIX)
-nebis_script_test(platform.generic_posix COMMAND platform_generic_test LABELS integration TIMEOUT 120)
+nebis_script_test(platform.generic_posix COMMAND platform_generic_test LABELS integration)

@@ -2,8 +2,7 @@ nebis_test(race_test
     SOURCES joiners_test.cpp local_cache_test.cpp old_news_test.cpp one_key_test.cpp processes_test.cpp purging_test.cpp
             queue_test.cpp renewer_test.cpp waking_processes_test.cpp waking_test.cpp
     LINK nebis_strawman Nebis::core Nebis::memory Nebis::sqlite Nebis::local
-    LABELS race
-    TIMEOUT 120)
+    LABELS race)
 
 # One of the processes that share a SQLite file in processes_test.
 nebis_program(race_worker SOURCES race_worker.cpp LINK nebis_strawman Nebis::core Nebis::sqlite Nebis::local)

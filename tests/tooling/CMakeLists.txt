@@ -1,26 +1,21 @@
-# Serial tests require the fixture `quiet`. It waits for the build that .ci/run has in the background.
-nebis_script_test(tooling.quiet_machine COMMAND flock "${CMAKE_BINARY_DIR}/../background.lock" true
-                  LABELS integration TIMEOUT 1800)
-set_tests_properties(tooling.quiet_machine PROPERTIES FIXTURES_SETUP quiet RUN_SERIAL TRUE COST 1)
-
-nebis_script_test(tooling.deps COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/deps_test.py" LABELS integration TIMEOUT 400)
-nebis_script_test(tooling.configure COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/configure_test.py" LABELS integration TIMEOUT 600)
+nebis_script_test(tooling.deps COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/deps_test.py" LABELS integration)
+nebis_script_test(tooling.configure COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/configure_test.py" LABELS integration)
 nebis_script_test(tooling.ci COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/ci_test.py" LABELS integration)
-nebis_script_test(tooling.precompiled COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/precompiled_test.py" LABELS integration TIMEOUT 300)
-nebis_script_test(tooling.lint COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/lint_test.py" LABELS integration TIMEOUT 180)
+nebis_script_test(tooling.precompiled COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/precompiled_test.py" LABELS integration)
+nebis_script_test(tooling.lint COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/lint_test.py" LABELS integration)
 nebis_script_test(tooling.version COMMAND "${Nebis_SOURCE_DIR}/tools/set-version" LABELS integration)
-nebis_script_test(tooling.shuffled COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/shuffled_test.py" LABELS integration TIMEOUT 180)
-nebis_script_test(tooling.workflows COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/workflows_test.py" LABELS integration TIMEOUT 300)
+nebis_script_test(tooling.shuffled COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/shuffled_test.py" LABELS integration)
+nebis_script_test(tooling.workflows COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/workflows_test.py" LABELS integration)
 
-nebis_script_test(tooling.bench_guards COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/bench_guards_test.py" LABELS integration TIER 3)
+nebis_script_test(tooling.bench_guards COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/bench_guards_test.py" LABELS integration LONG)
 
 # The benchmark harness with made-up figures: a missed bound fails a run, a missed aim does not.
 if(NEBIS_BUILD_BENCH)
     nebis_program(bench_verdicts SOURCES bench_verdicts.cpp LINK nebis_bench_harness)
     nebis_script_test(tooling.bench_verdicts
-        COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/bench_verdicts_test" $<TARGET_FILE:bench_verdicts> LABELS integration TIER 3)
+        COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/bench_verdicts_test" $<TARGET_FILE:bench_verdicts> LABELS integration LONG)
     if(TARGET nebis AND TARGET nebis_gateway)
         nebis_script_test(tooling.bench_gateway COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/bench_gateway_test.py"
-                          $<TARGET_FILE:nebis> LABELS integration TIMEOUT 180 PROCESSORS 2 TIER 3)
+                          $<TARGET_FILE:nebis> LABELS integration TIMEOUT 180 PROCESSORS 2 LONG)
     endif()
 endif()

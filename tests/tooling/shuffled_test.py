@@ -24,8 +24,8 @@ class Shuffled(unittest.TestCase):
         self.add("compile", "FIXTURES_SETUP built")
         for name in "abcde":
             self.add(name, "LABELS group-shop FIXTURES_REQUIRED built")
-        self.add("shop.quick", "LABELS tier1")
-        self.add("shop.long", "LABELS tier3")
+        self.add("shop.quick", "LABELS group-gate")
+        self.add("shop.long", "LABELS group-long")
         self.add("other", "LABELS group-other")
 
     def add(self, name: str, properties: str, check: str = "true") -> None:

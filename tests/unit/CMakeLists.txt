@@ -1,5 +1,3 @@
-set(NEBIS_TIER 1)
-
 # The folders mirror the product. A test program may take files from several of them, since each program costs a link.
 add_subdirectory(protocol)
 add_subdirectory(telemetry)
@@ -25,4 +23,4 @@ add_subdirectory(faultproxy)
 nebis_test(embedding_test SOURCES public/function_shapes_test.cpp public/building_blocks_test.cpp
            LINK Nebis::http Nebis::memory Nebis::sqlite prometheus-cpp::core LABELS unit)
 nebis_test(crash_test_test SOURCES crash_test/crash_test_test.cpp LINK Nebis::http Nebis::sqlite nebis_test_http
-           LABELS unit TIMEOUT 120)
+           LABELS unit)

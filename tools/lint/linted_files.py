@@ -20,15 +20,16 @@ def language(path: Path) -> str | None:
 
 
 def linted_files(wanted: str, named: Sequence[str] = ()) -> list[str]:
-    """Returns the files of one language, relative to the root. If any are named, returns only those."""
+    """Returns the files of one language, relative to the root. If files or folders are named, returns only those."""
     lines = (ROOT / "tools/lint/exempt.txt").read_text().splitlines()
     exempt = {line for line in lines if line and not line.startswith("#")}
     listing = subprocess.check_output(["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"],
                                       cwd=ROOT, text=True)
     files = {name for name in listing.split("\0") if (ROOT / name).is_file()}
     if named:
-        paths = {str(ROOT / name): name for name in files}
-        if unknown := [name for name in named if str(Path(name).resolve()) not in paths]:
+        prefixes = {name: f"{Path(name).resolve()}/" for name in named}
+        inside = {name: {file for file in files if f"{ROOT}/{file}/".startswith(prefixes[name])} for name in named}
+        if unknown := [name for name in named if not inside[name]]:
             raise SystemExit(f"not a file of this repository: {' '.join(unknown)}")
-        files = {paths[str(Path(name).resolve())] for name in named}
+        files = set().union(*inside.values())
     return sorted(name for name in files - exempt if language(ROOT / name) == wanted)

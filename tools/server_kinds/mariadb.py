@@ -92,16 +92,20 @@ class Mysql(Mariadb):
                                     "--cte-max-recursion-depth=1000000", "--log-bin-trust-function-creators=ON"]
 
 
+def mysql_program() -> str:
+    if folder := os.environ.get("NEBIS_MYSQL_BIN"):
+        return os.path.join(folder, "mysqld")
+    prefix = conda.install("mysql-server", "8.4", "set NEBIS_MYSQL_BIN to the folder of its mysqld")
+    return str(prefix / "bin" / "mysqld")
+
+
 class Mysql84(Mysql):
     """MySQL 8.4 from conda-forge. It can run beside MariaDB, and NEBIS_MYSQLD does not affect it."""
 
     account = None  # the program is in the caller's home folder, which other users may not enter
 
     def find_program(self) -> str:
-        if folder := os.environ.get("NEBIS_MYSQL_BIN"):
-            return os.path.join(folder, "mysqld")
-        prefix = conda.install("mysql-server", "8.4", "set NEBIS_MYSQL_BIN to the folder of its mysqld")
-        return str(prefix / "bin" / "mysqld")
+        return mysql_program()
 
     def command(self) -> list[str]:
         # The passwords are public, so SQL must not read or write the caller's files.

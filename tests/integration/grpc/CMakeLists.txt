@@ -16,5 +16,5 @@ foreach(suite IN ITEMS Synchronous Callback Wrapping)
         COMMAND /usr/bin/python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/grpc_test.py" ${suite}
         ENVIRONMENT "SERVER=$<TARGET_FILE:grpc_test_server>" "OLDER_SERVER=$<TARGET_FILE:grpc_older_server>"
                     "PYTHONPATH=${CMAKE_CURRENT_BINARY_DIR}/grpc_test_server_proto:${Nebis_SOURCE_DIR}/tests/support"
-        LABELS integration TIMEOUT 240)
+        LABELS integration)
 endforeach()

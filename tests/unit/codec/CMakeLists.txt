@@ -1,2 +1,3 @@
 nebis_test(codec_test SOURCES property_test.cpp described_test.cpp parameters_test.cpp
            LINK Nebis::core Nebis::memory rapidcheck LABELS unit)
+nebis_script_test(codec.new_seed COMMAND codec_test LABELS unit LONG)  # RapidCheck draws one

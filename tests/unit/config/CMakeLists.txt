@@ -3,6 +3,5 @@ nebis_test(config_test
             old_settings_test.cpp time_zone_test.cpp
             layers_test.cpp load_test.cpp names_test.cpp spellings_test.cpp table_test.cpp url_test.cpp
     LINK Nebis::core
-    LABELS unit
-    TIMEOUT 20)
+    LABELS unit)
 nebis_test(configuration_test SOURCES configuration_test.cpp LINK Nebis::memory Nebis::local LABELS unit TOGETHER)

@@ -6,8 +6,7 @@ nebis_test(runtime_test
             maintenance/failpoints_test.cpp engine/key_rule_guard_test.cpp engine/earlier_records_test.cpp duplicates/repeats_test.cpp
             backend/slow_store_test.cpp
     LINK Nebis::messaging Nebis::core Nebis::memory Nebis::local
-    LABELS unit
-    TIMEOUT 30)
+    LABELS unit)
 nebis_test(many_keys_long_test SOURCES engine/many_keys_long_test.cpp LINK Nebis::core Nebis::memory Nebis::local Nebis::sqlite LABELS long TIMEOUT 600)
 nebis_test(old_keys_test SOURCES engine/old_keys_test.cpp LINK Nebis::core Nebis::memory Nebis::local LABELS unit)
 nebis_test(scheduled_cleanup_test SOURCES maintenance/scheduled_cleanup_test.cpp LINK Nebis::core Nebis::memory Nebis::local LABELS unit)
@@ -18,9 +17,7 @@ nebis_test(engine_on_sqlite_test
             engine/fork_test.cpp call/nested_calls_test.cpp call/reporting_test.cpp ../payload/stored_responses_test.cpp
             engine/many_keys_test.cpp engine/promises_test.cpp engine/secrets_test.cpp call/thread_exit_test.cpp
             ../payload/stored_secrets_test.cpp ../payload/sealing_test.cpp ../payload/spill_files_test.cpp engine/idle_settings_test.cpp duplicates/remote_waiters_test.cpp
-    LINK Nebis::core Nebis::memory Nebis::local Nebis::sqlite LABELS unit TIMEOUT 60)
-nebis_test_suites(engine_on_sqlite_test LABELS unit TIMEOUT 120
-                  SUITES Resealing ResealingUnable Sealed SealedAtomic SealedFinishIn SealedGate Sealer)
+    LINK Nebis::core Nebis::memory Nebis::local Nebis::sqlite LABELS unit)
 nebis_test(steps_test SOURCES call/abandoned_test.cpp call/old_steps_test.cpp call/step_rules_test.cpp call/steps_test.cpp call/undo_steps_test.cpp
                               call/undo_declarations_test.cpp
-           LINK Nebis::core Nebis::memory Nebis::local Nebis::sqlite Nebis::http LABELS unit TIMEOUT 120)
+           LINK Nebis::core Nebis::memory Nebis::local Nebis::sqlite Nebis::http LABELS unit)

@@ -1,1 +1,1 @@
-nebis_test(upkeep_test SOURCES schedule_test.cpp LINK Nebis::core LABELS unit TIMEOUT 10)
+nebis_test(upkeep_test SOURCES schedule_test.cpp LINK Nebis::core LABELS unit)
