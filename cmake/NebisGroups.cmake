@@ -104,7 +104,7 @@ function(nebis_add_group_targets_)
     set_property(GLOBAL APPEND PROPERTY NEBIS_GROUP_gate_TESTS ${libraries})
     foreach(group IN LISTS NEBIS_GROUPS)
         nebis_add_collection_(group_${group}_tests NEBIS_GROUP_${group}_TESTS)
-        nebis_require_parts_(group_${group}_tests JNI_INCLUDE BUILD_DASHBOARD BUILD_EXAMPLES BUILD_PROOF)
+        nebis_require_parts_(group_${group}_tests JNI_INCLUDE MAVEN BUILD_DASHBOARD BUILD_EXAMPLES BUILD_PROOF)
         if(NOT group STREQUAL "gate" AND NOT NEBIS_SANITIZE)
             nebis_require_parts_(group_${group}_tests WITH_KAFKA WITH_RABBITMQ WITH_ROCKETMQ WITH_GRPC WITH_COAP
                                  WITH_MONGODB BUILD_BENCH HAS_LIBRARIES)

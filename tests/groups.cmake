@@ -167,7 +167,7 @@ nebis_group(spring-tutorial MINUTES 6
 nebis_group(examples MINUTES 3
     FOLDERS tests/consume tests/packaging examples/01_wrap_a_function examples/02_http_server examples/03_custom_key_generator
             examples/04_asio_coroutine examples/05_steps examples/c examples/gateway examples/guide examples/order_service
-    INPUTS ${stores} ${gateway} ${c_api} adapters drivers examples/CMakeLists.txt examples/expect tools/bundle tools/packages
+    INPUTS ${stores} ${gateway} ${c_api} drivers/conformance examples/CMakeLists.txt examples/expect tools/bundle tools/packages
            tools/sign-maven docs/install.md docs/cpp/guide.md bindings/c/README.md)
 nebis_group(tools MINUTES 4
     FOLDERS tests/tooling tests/servers tests/integration/faultproxy tests/unit/faultproxy

@@ -49,6 +49,9 @@ class Group:
         for record in self.passes()[:-KEPT_PASSES]:
             record.unlink(missing_ok=True)
 
+    def forget_pass(self, fingerprint: str) -> None:
+        (PASSES / self.name / fingerprint).unlink(missing_ok=True)
+
     def expected_minutes(self) -> float:
         """Returns the time of its last pass on this machine, or else the table's."""
         passes = self.passes()

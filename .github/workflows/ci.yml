@@ -14,10 +14,12 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        include:
-          - run: .ci/run
-          - run: make test-slow sanitize-quick --keep-going
-    name: ${{ matrix.run }}
+        # The groups of tests/groups.cmake. A new machine has no record of passes, so each of them always runs.
+        group: [gate, documents, core, engines, proofs, records, tsan, asan, sql, postgres, mysql, redis, other-stores,
+                brokers, protocols, coordinators, gateway, receipts, commands, admin, dashboard, spring,
+                spring-connections, spring-brokers, spring-crashes, spring-examples, spring-tutorial, examples, tools,
+                tidy-engine, tidy-drivers, tidy-programs, tidy-tests]
+    name: ${{ matrix.group }}
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     container:
@@ -36,7 +38,10 @@ jobs:
         with:
           init-shell: none
       - run: tools/toolchain
-      - run: ${{ matrix.run }}
+      - if: matrix.group == 'gate'
+        run: .ci/run
+      - if: matrix.group != 'gate'
+        run: make test GROUP=${{ matrix.group }}
   ubuntu:
     runs-on: ubuntu-24.04
     timeout-minutes: 90

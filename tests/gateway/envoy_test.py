@@ -3,7 +3,6 @@
 import json
 import re
 import socket
-import subprocess
 import sys
 from typing import Any
 

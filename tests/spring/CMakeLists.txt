@@ -1,5 +1,6 @@
-# The starter's JUnit tests are in bindings/java. They need a JDK, and a JVM cannot load a sanitized library.
-if(NOT TARGET nebis_jni OR NEBIS_SANITIZE)
+# The starter's JUnit tests are in bindings/java. They need a JDK and Maven, and a JVM cannot load a sanitized library.
+find_program(NEBIS_MAVEN mvn)
+if(NOT TARGET nebis_jni OR NOT NEBIS_MAVEN OR NEBIS_SANITIZE)
     return()
 endif()
 set(maven "${Nebis_SOURCE_DIR}/tools/maven")

@@ -1,6 +1,7 @@
 nebis_script_test(tooling.deps COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/deps_test.py" LABELS integration)
 nebis_script_test(tooling.configure COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/configure_test.py" LABELS integration)
 nebis_script_test(tooling.ci COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/ci_test.py" LABELS integration)
+nebis_script_test(tooling.groups COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/groups_test.py" LABELS integration)
 nebis_script_test(tooling.precompiled COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/precompiled_test.py" LABELS integration)
 nebis_script_test(tooling.lint COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/lint_test.py" LABELS integration)
 nebis_script_test(tooling.version COMMAND "${Nebis_SOURCE_DIR}/tools/set-version" LABELS integration)

@@ -9,6 +9,7 @@ import subprocess
 import tempfile
 import unittest
 from pathlib import Path
+from unittest import mock
 
 ROOT = Path(__file__).resolve().parents[2]
 
@@ -34,12 +35,16 @@ class Configure(unittest.TestCase):
         return {name.removeprefix(f"{ROOT}/"): entry["command"] for entry in entries if "/Unity/" in entry["file"]
                 for name in re.findall(r'#include "(.+)"', Path(entry["file"]).read_text())}
 
-    def test_the_demo_needs_no_libpq_and_tolerates_warnings(self):
+    def test_the_demo_needs_no_libpq_and_compiles_as_the_tests_do(self):
         self.configure("run", hidden=["PostgreSQL", "GTest"])
-        self.assertNotIn("-Werror", self.commands()["gateway/gateway.cpp"])
+        demo = self.commands()
+        self.configure("test", options=["--fresh"])
+        differing = {source for source, _ in demo.items() - self.commands().items()}
+        naming_the_drivers = ("drivers/starter/", "apps/")
+        self.assertEqual({source for source in differing if not source.startswith(naming_the_drivers)}, set())
 
     def test_warnings_are_errors_and_make_lint_changes_no_command(self) -> None:
-        self.configure("test-rest")
+        self.configure("test-all")
         before = self.commands()
         self.assertIn("/g++ ", before["gateway/gateway.cpp"])
         self.assertEqual(" -Werror " in before["gateway/gateway.cpp"], platform.machine() == "x86_64",
@@ -48,11 +53,11 @@ class Configure(unittest.TestCase):
         self.assertEqual(self.commands(), before)
 
     def test_the_warnings_of_another_compiler_are_no_errors(self) -> None:
-        self.configure("test-rest", options=["-DCMAKE_CXX_COMPILER=clang++-22"])
+        self.configure("run", options=["-DCMAKE_CXX_COMPILER=clang++-22"])
         self.assertNotIn("-Werror", self.commands()["gateway/gateway.cpp"])
 
     def test_cxx_replaces_the_compiler_of_a_preset(self):
-        for target, cxx, expected in (("run", "", "clang++-22"), ("run", "g++", "g++"), ("install", "", "g++"),
+        for target, cxx, expected in (("run", "", "g++"), ("run", "clang++-22", "clang++-22"), ("install", "", "g++"),
                                       ("install", "clang++-22", "clang++-22")):
             self.configure(target, options=["--fresh"], cxx=cxx)
             self.assertIn(f"/{expected} ", self.commands()["gateway/gateway.cpp"], (target, cxx))
@@ -63,7 +68,7 @@ class Configure(unittest.TestCase):
                                              cwd=self.build, env={"PATH": os.environ["PATH"]}, stderr=subprocess.PIPE)
             return "--fresh" in recipe
 
-        self.configure("test", options=["-B", self.build / "build/quick"], cxx="g++")
+        self.configure("test", options=["-B", self.build / "build/dev"], cxx="g++")
         self.assertEqual([is_fresh("CXX=g++"), is_fresh("CXX=clang++"), is_fresh()], [False, True, True])
 
     def test_make_test_finds_the_objects_of_make_run_in_ccache(self):
@@ -92,6 +97,26 @@ class Configure(unittest.TestCase):
         whole = self.commands()
         self.assertEqual(starter.items() - whole.items(), set())
         self.assertLessEqual({"src/admin/key_explainer.cpp", "adapters/http/server.cpp"}, whole.keys() - starter.keys())
+
+    def test_the_second_installation_runs_the_same_commands_after_ccache_has_arrived(self):
+        def compilations():
+            commands = subprocess.check_output(["ninja", "-C", self.build, "-t", "commands", "nebis_jni"], text=True)
+            return {command for command in commands.splitlines() if " -c " in command}
+
+        self.configure("install-spring")
+        starter = compilations()
+        ccache = self.build / "arrived/ccache"
+        ccache.parent.mkdir()
+        ccache.touch(0o755)
+        with mock.patch.dict(os.environ, PATH=f"{ccache.parent}:{os.environ['PATH']}"):
+            self.configure("install")
+        self.assertGreater(len(starter), 20)
+        self.assertEqual(starter - compilations(), set())
+
+    def test_the_launcher_works_without_ccache(self):
+        output = subprocess.check_output([ROOT / "cmake/compiler_launcher", "/bin/echo", "a  b"], text=True,
+                                         env={"PATH": str(self.build)})
+        self.assertEqual(output, "a  b\n")
 
     def test_only_the_request_path_is_fully_optimized(self):
         self.configure("install")

@@ -63,12 +63,12 @@ class Deps(unittest.TestCase):
         return sorted(path.name for pattern in patterns for path in self.root.glob(pattern))
 
     def test_run_and_install_get_only_libraries_and_build_tools(self):
-        for group, quick in (("run", {"clang-22", "ccache"}), ("install", set())):
+        for group, cache in (("run", {"ccache"}), ("install", set())):
             self.machine()
             self.deps(group)
             self.assertLessEqual({"zlib1g-dev", "libboost-json1.81-dev", "libsqlite3-dev"}, self.installed())
             self.assertEqual({name for name in self.installed() if not name.endswith("-dev")},
-                             {"ninja-build", "make", *quick})
+                             {"ninja-build", "make", *cache})
             self.assertEqual("libgtest-dev" in self.installed(), group == "install")
 
     def test_one_error_names_the_old_tools_of_a_group_and_nothing_is_installed(self):
@@ -82,11 +82,12 @@ class Deps(unittest.TestCase):
             self.assertEqual(re.findall(r"^    (.+)", self.deps(group, exits=1), re.M), expected)
         self.assertEqual(self.installed(), set())
 
-    def test_a_compiler_of_the_user_needs_no_clang(self):
+    def test_a_compiler_of_the_user_replaces_gcc(self):
         self.machine()
         self.program("g++", "12.2.0")
+        self.assertIn("g++ 16 or newer", self.deps("test", exits=1))
         self.deps("test", CXX="g++-16")
-        self.assertNotIn("clang-22", self.installed())
+        self.assertIn("libsqlite3-dev", self.installed())
 
     def test_a_system_without_clang_builds_with_gcc_and_cannot_lint(self):
         self.machine(lacks=["clang-22"])
@@ -100,8 +101,8 @@ class Deps(unittest.TestCase):
         environment = {"PATH": os.environ["PATH"]}
         for target, group in (("run", "run"), ("install", "install"), ("test", "test"), ("bench-gateway", "bench"),
                               ("package", "package"), ("lint", "lint"), ("test-all", "test-all"),
-                              ("test-rest", "test-all"), ("test-long", "test-all portable")):
-            commands = subprocess.check_output(["make", "-n", target], cwd=SOURCE, text=True, env=environment)
+                              ("test GROUP=sql", "test-all"), ("test-long", "test-all portable")):
+            commands = subprocess.check_output(["make", "-n", *target.split()], cwd=SOURCE, text=True, env=environment)
             self.assertEqual(re.findall(r"^tools/deps.*", commands, re.M),
                              [f"tools/deps {one}" for one in group.split()])
 
@@ -115,7 +116,7 @@ class Deps(unittest.TestCase):
         self.deps("test")
         self.assertLessEqual({"postgresql-15", "mariadb-server", "redis-server", "libgmock-dev", "libhiredis-dev"},
                              self.installed())
-        unwanted = re.compile("jdk|java|maven|rabbitmq|kafka|amqp|golang|chromium|clang-[a-z]|npm|grpc|protobuf|coap|"
+        unwanted = re.compile("jdk|java|maven|rabbitmq|kafka|amqp|golang|chromium|clang|npm|grpc|protobuf|coap|"
                               "nginx|etcd")
         self.assertEqual(list(filter(unwanted.search, self.installed())), [])
 

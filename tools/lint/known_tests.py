@@ -51,7 +51,7 @@ def scripts_in(text):
     text = re.sub(r"foreach\((\w+) IN ITEMS ([^)]*)\)(.*?)endforeach\(\)",
                   lambda loop: "".join(loop[3].replace("${%s}" % loop[1], item) for item in loop[2].split()), text,
                   flags=re.S)
-    return ({f"spring.{name}" for name in re.findall(r"\bnebis_(?:junit|module)_test\(\s*(\w+)", text)} |
+    return ({f"spring.{name}" for name in re.findall(r"\bnebis_junit_test\(\s*(\w+)", text)} |
             set(re.findall(r"\bnebis_script_test\(\s*([\w.-]+)", text)) |
             {f"{fuzz}.corpus" for fuzz in re.findall(r"\bnebis_fuzz\(\s*([\w.-]+)", text)})
 
