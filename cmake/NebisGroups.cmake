@@ -74,9 +74,17 @@ function(nebis_groups_of_ result test folder)
     set(${result} ${groups} PARENT_SCOPE)
 endfunction()
 
-# Makes the target fail if one of the options is off, so that no suite is left out unnoticed.
-function(nebis_require_parts_ target)
+# Makes the group's build fail if one of the options is off, or a test that it names is missing. So no suite is left out
+# unnoticed.
+function(nebis_require_parts_ group)
     set(missing "")
+    foreach(pattern IN LISTS NEBIS_${group}_TESTS)
+        get_property(matching GLOBAL PROPERTY NEBIS_TEST_NAMES)
+        list(FILTER matching INCLUDE REGEX "^(${pattern})$")
+        if(NOT matching)
+            list(APPEND missing "the test ${pattern} of tests/groups.cmake")
+        endif()
+    endforeach()
     foreach(option IN LISTS ARGN)
         if(NOT NEBIS_${option})
             list(APPEND missing NEBIS_${option})
@@ -84,7 +92,7 @@ function(nebis_require_parts_ target)
     endforeach()
     if(missing)
         list(JOIN missing ", " missing)
-        add_custom_command(TARGET ${target} POST_BUILD VERBATIM
+        add_custom_command(TARGET group_${group}_tests POST_BUILD VERBATIM
             COMMAND "${CMAKE_COMMAND}" -E echo "Cannot run these tests, because this build lacks: ${missing}."
             COMMAND "${CMAKE_COMMAND}" -E echo "Run make deps, and configure again with none of these options OFF."
             COMMAND "${CMAKE_COMMAND}" -E false)
@@ -104,10 +112,10 @@ function(nebis_add_group_targets_)
     set_property(GLOBAL APPEND PROPERTY NEBIS_GROUP_gate_TESTS ${libraries})
     foreach(group IN LISTS NEBIS_GROUPS)
         nebis_add_collection_(group_${group}_tests NEBIS_GROUP_${group}_TESTS)
-        nebis_require_parts_(group_${group}_tests JNI_INCLUDE MAVEN BUILD_DASHBOARD BUILD_EXAMPLES BUILD_PROOF)
+        set(parts JNI_INCLUDE MAVEN BUILD_DASHBOARD BUILD_EXAMPLES BUILD_PROOF)
         if(NOT group STREQUAL "gate" AND NOT NEBIS_SANITIZE)
-            nebis_require_parts_(group_${group}_tests WITH_KAFKA WITH_RABBITMQ WITH_ROCKETMQ WITH_GRPC WITH_COAP
-                                 WITH_MONGODB BUILD_BENCH HAS_LIBRARIES)
+            list(APPEND parts WITH_KAFKA WITH_RABBITMQ WITH_ROCKETMQ WITH_GRPC WITH_COAP WITH_MONGODB BUILD_BENCH HAS_LIBRARIES)
         endif()
+        nebis_require_parts_(${group} ${parts})
     endforeach()
 endfunction()

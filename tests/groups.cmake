@@ -30,19 +30,18 @@ set(spring ${stores} ${c_api} bindings/java/pom.xml bindings/java/.mvn bindings/
     bindings/java/spring-test docs/nebis.schema.json tools/maven tests/spring)
 set(tidy ${build} .clang-tidy tools/lint/tidy tools/lint/linted_files.py tools/lint/exempt.txt tests/tidy)
 # The gate runs these too, because they also fail after a change of the code.
-set(page_tests golden.settings golden.admin_api golden.cli documents_test example.snippets http_test telemetry_test gateway.init)
+set(page_tests golden.settings golden.admin_api golden.cli documents_test example.snippets http_test observe_test gateway.init)
 
-# `make test`, which CI runs. A test that would take CI past 30 minutes must move another into a group.
+# `make test`, which CI runs. A test that would take CI past 40 minutes must move another into a group.
 nebis_group(gate MINUTES 10
     FOLDERS tests/unit tests/golden tests/c_api tests/compat tests/bindings tests/gateway tests/platform_layer tests/race
             tests/regress
-    TESTS ${page_tests} "(postgres|mysql|redis|redis_store)_conformance_test" sql_atomic_test sql_steps_test simulator_test
-          sim.kept_seeds explorer_test explorer_model_test torture.quick spring.libraries spring.transactions
+    TESTS ${page_tests} "(postgres|mysql|redis|redis_store)_conformance_test" sql_atomic_test sql_steps_test
+          explorer_test explorer_model_test spring.libraries spring.transactions
     INPUTS ${spring} ${gateway} ${admin_api} drivers/conformance drivers/plugins drivers/coordinators bindings/java/cloud-starter
            bindings/java/transaction-tests bindings/java/starter/*/decisions.md tests/integration/postgres tests/integration/mysql
-           tests/integration/redis tests/integration/redis_store tests/integration/sql proof/sim proof/explorer proof/torture
-           proof/checker proof/strawman examples/CMakeLists.txt examples/order_service examples/plugin
-           tests/receipts/statement_cases.json tests/integration/seata/statuses.txt
+           tests/integration/redis tests/integration/redis_store tests/integration/sql proof/explorer proof/strawman
+           examples/CMakeLists.txt examples/plugin tests/receipts/statement_cases.json tests/integration/seata/statuses.txt
     DOWNLOADS mysql)
 
 nebis_group(documents MINUTES 1
@@ -57,12 +56,15 @@ nebis_group(core MINUTES 3
     FOLDERS tests/compile tests/integration/http tests/integration/starter tests/integration/secrets
     INPUTS ${stores} ${commands} adapters/http src/crash_test examples/order_service examples/several_machines.yaml
            tests/integration/migrate docs/operate/deploy.md)
+nebis_group(headers MINUTES 3
+    TESTS compile.headers
+    INPUTS *include/*.hpp *include/*.h tools/lint/headers tests/compile/CMakeLists.txt)
 nebis_group(engines MINUTES 6
     FOLDERS tests/integration/engines
     INPUTS ${stores} adapters/http proof/checker)
 nebis_group(proofs MINUTES 4
     FOLDERS proof
-    INPUTS ${stores} ${gateway} examples/order_service)
+    INPUTS ${stores} ${gateway} drivers/conformance examples/order_service)
 nebis_group(records MINUTES 2
     TESTS "compat.0.[1-7].0.(sqlite|postgres|mariadb)"
     FOLDERS tests/integration/versions

@@ -15,7 +15,7 @@ jobs:
       fail-fast: false
       matrix:
         # The groups of tests/groups.cmake. A new machine has no record of passes, so each of them always runs.
-        group: [gate, documents, core, engines, proofs, records, tsan, asan, sql, postgres, mysql, redis, other-stores,
+        group: [gate, documents, core, headers, engines, proofs, records, tsan, asan, sql, postgres, mysql, redis, other-stores,
                 brokers, protocols, coordinators, gateway, receipts, commands, admin, dashboard, spring,
                 spring-connections, spring-brokers, spring-crashes, spring-examples, spring-tutorial, examples, tools,
                 tidy-engine, tidy-drivers, tidy-programs, tidy-tests]

@@ -48,3 +48,5 @@ nebis_mistake_test(forgot_atomic -DFORGOT_ATOMIC "remove it, or pass nebis::sqli
 nebis_mistake_test(cxx17 -std=c++17 "the C API")
 list(APPEND compile "-I${Nebis_SOURCE_DIR}/adapters/http/include")
 nebis_mistake_test(http_handler_without_reply -DHTTP_HANDLER_WITHOUT_REPLY "nebis::http::Reply")
+
+nebis_script_test(compile.headers COMMAND "${Nebis_SOURCE_DIR}/tools/lint/headers" LABELS golden SERIAL)

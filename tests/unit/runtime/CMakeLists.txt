@@ -7,6 +7,7 @@ nebis_test(runtime_test
             backend/slow_store_test.cpp
     LINK Nebis::messaging Nebis::core Nebis::memory Nebis::local
     LABELS unit)
+set_target_properties(runtime_test PROPERTIES UNITY_BUILD_BATCH_SIZE 9)  # one batch would take over a minute after each edit
 nebis_test(many_keys_long_test SOURCES engine/many_keys_long_test.cpp LINK Nebis::core Nebis::memory Nebis::local Nebis::sqlite LABELS long TIMEOUT 600)
 nebis_test(old_keys_test SOURCES engine/old_keys_test.cpp LINK Nebis::core Nebis::memory Nebis::local LABELS unit)
 nebis_test(scheduled_cleanup_test SOURCES maintenance/scheduled_cleanup_test.cpp LINK Nebis::core Nebis::memory Nebis::local LABELS unit)
