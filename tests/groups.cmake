@@ -33,7 +33,7 @@ set(tidy ${build} .clang-tidy tools/lint/tidy tools/lint/linted_files.py tools/l
 set(page_tests golden.settings golden.admin_api golden.cli documents_test example.snippets http_test observe_test gateway.init)
 
 # `make test`, which CI runs. A test that would take CI past 40 minutes must move another into a group.
-nebis_group(gate MINUTES 10
+nebis_group(gate MINUTES 12
     FOLDERS tests/unit tests/golden tests/c_api tests/compat tests/bindings tests/gateway tests/platform_layer tests/race
             tests/regress
     TESTS ${page_tests} "(postgres|mysql|redis|redis_store)_conformance_test" sql_atomic_test sql_steps_test
@@ -59,34 +59,34 @@ nebis_group(core MINUTES 3
 nebis_group(headers MINUTES 3
     TESTS compile.headers
     INPUTS *include/*.hpp *include/*.h tools/lint/headers tests/compile/CMakeLists.txt)
-nebis_group(engines MINUTES 6
+nebis_group(engines MINUTES 3
     FOLDERS tests/integration/engines
     INPUTS ${stores} adapters/http proof/checker)
-nebis_group(proofs MINUTES 4
+nebis_group(proofs MINUTES 5
     FOLDERS proof
     INPUTS ${stores} ${gateway} drivers/conformance examples/order_service)
 nebis_group(records MINUTES 2
     TESTS "compat.0.[1-7].0.(sqlite|postgres|mariadb)"
     FOLDERS tests/integration/versions
     INPUTS ${stores} ${gateway} ${c_api} tests/compat)
-nebis_group(tsan MINUTES 2 PRESET tsan LABEL race
+nebis_group(tsan MINUTES 3 PRESET tsan LABEL race
     INPUTS ${engine} adapters/http tests/race tests/unit tests/integration/http proof/strawman)
-nebis_group(asan MINUTES 2 PRESET asan LABEL parser
+nebis_group(asan MINUTES 3 PRESET asan LABEL parser
     INPUTS ${engine} gateway adapters/http src/admin drivers/locks/redis drivers/locks/etcd tests/unit proof/fuzz)
 
 # ---- The stores and the lock services
 
-nebis_group(sql MINUTES 6
+nebis_group(sql MINUTES 4
     FOLDERS tests/integration/sql
     INPUTS ${engine} ${sql} src/admin src/crash_test adapters/http proof/checker)
-nebis_group(postgres MINUTES 3
+nebis_group(postgres MINUTES 1
     FOLDERS tests/integration/postgres
     INPUTS ${engine} ${sql} ${commands})
-nebis_group(mysql MINUTES 4
+nebis_group(mysql MINUTES 2
     FOLDERS tests/integration/mysql tests/integration/plain_sql
     INPUTS ${engine} ${sql} drivers/stores/plain_sql
     DOWNLOADS mysql)
-nebis_group(redis MINUTES 5
+nebis_group(redis MINUTES 1
     FOLDERS tests/integration/redis tests/integration/redis_store
     INPUTS ${stores} src/admin drivers/conformance proof/checker docs/stores.md docs/original-design.md)
 nebis_group(other-stores MINUTES 4
@@ -102,31 +102,31 @@ nebis_group(brokers MINUTES 6
     INPUTS ${engine} ${sql} ${commands} adapters/messaging adapters/kafka adapters/rabbitmq adapters/rocketmq examples/messaging
            tests/compat/0.2.0
     DOWNLOADS kafka rocketmq producers)
-nebis_group(protocols MINUTES 4
+nebis_group(protocols MINUTES 6
     FOLDERS tests/integration/coap tests/integration/grpc tests/libraries examples/coap examples/grpc
     TESTS example.drogon example.httplib
     INPUTS ${stores} adapters/coap adapters/grpc adapters/http adapters/libraries tests/bindings examples/CMakeLists.txt
            examples/expect examples/drogon examples/httplib examples/spring/scenes tools/newer-libraries tools/debian-download.sh)
-nebis_group(coordinators MINUTES 4
+nebis_group(coordinators MINUTES 2
     FOLDERS tests/integration/dtm tests/integration/seata examples/dtm
     INPUTS ${engine} ${sql} ${gateway} drivers/coordinators examples/expect tests/gateway
     DOWNLOADS dtm seata)
 
 # ---- The gateway and the operator's tools
 
-nebis_group(gateway MINUTES 4
+nebis_group(gateway MINUTES 2
     TESTS "gateway.(browser|clients|deploy|envoy|guide|key_tools|memory|php|slow_clients|tutorial|webhook_sdks)"
     INPUTS ${stores} ${gateway} tests/gateway bench/gateway docs/gateway/*.md docs/keys.md gateway/*.md
     DOWNLOADS envoy webhook-sdks)
-nebis_group(receipts MINUTES 7
+nebis_group(receipts MINUTES 3
     FOLDERS tests/receipts
     INPUTS ${engine} ${sql} ${gateway} bindings/django bindings/express examples/receipts examples/spring/scenes
            tests/compat tools/packages tools/npm-install tools/check-receipts
     DOWNLOADS receipts)
-nebis_group(commands MINUTES 4
+nebis_group(commands MINUTES 7
     FOLDERS tests/integration/migrate tests/integration/operators
     INPUTS ${stores} ${commands} drivers/conformance tests/golden/migrate)
-nebis_group(admin MINUTES 6
+nebis_group(admin MINUTES 3
     FOLDERS tests/admin
     INPUTS ${stores} ${gateway} ${admin_api} ${c_api} tests/gateway deploy examples/plugin docs/operate/*.md
            docs/reference/admin-api.md docs/install.md
@@ -137,29 +137,29 @@ nebis_group(dashboard MINUTES 5
 
 # ---- Spring
 
-nebis_group(spring MINUTES 7
+nebis_group(spring MINUTES 6
     FOLDERS tests/spring
     INPUTS ${spring} bindings/java/application-tests bindings/java/reactive-tests bindings/java/kotlin-tests examples/spring/admin
            tests/bindings ${commands} docs/original-design.md
     DOWNLOADS mysql)
-nebis_group(spring-connections MINUTES 6
+nebis_group(spring-connections MINUTES 5
     TESTS spring.connections bridge_conformance_test spring.virtual_threads
     INPUTS ${spring} bindings/java/bridge-tests bindings/java/application-tests drivers/conformance
     DOWNLOADS mysql)
-nebis_group(spring-brokers MINUTES 7
+nebis_group(spring-brokers MINUTES 8
     TESTS spring.brokers spring.rocketmq spring.global_transactions
     INPUTS ${spring} ${commands}
     DOWNLOADS kafka rocketmq seata)
-nebis_group(spring-crashes MINUTES 6
+nebis_group(spring-crashes MINUTES 8
     TESTS spring.crashes spring.orders "compat.0.[0-9]+.0.spring" compat.lower_defaults
     INPUTS ${spring} ${commands} examples/spring tests/compat
     DOWNLOADS mysql kafka earlier-releases)
-nebis_group(spring-examples MINUTES 7
+nebis_group(spring-examples MINUTES 6
     TESTS spring.examples spring.entry_points spring.dashboard
     INPUTS ${spring} ${commands} ${admin_api} examples/spring tests/admin tests/bindings tests/gateway docs/operate/records.md
            docs/reference/admin-api.md
     DOWNLOADS mysql seata)
-nebis_group(spring-tutorial MINUTES 6
+nebis_group(spring-tutorial MINUTES 8
     TESTS spring.installed
     INPUTS ${spring} ${commands} ${page} bindings/java/cloud-starter tools/install-spring tools/bundle tools/packages README*.md
            docs/spring/tutorial*.md)
@@ -176,13 +176,13 @@ nebis_group(tools MINUTES 4
     INPUTS ${build} Makefile .ci .github .clang-format .clang-tidy ruff.toml tools tests/groups.cmake tests/seconds.txt tests/support
            docs/stores.md docs/original-design.md
     DOWNLOADS actionlint)
-nebis_group(tidy-engine MINUTES 5
+nebis_group(tidy-engine MINUTES 4
     TESTS tidy.engine
     INPUTS ${tidy} include/*.hpp src/*pp)
-nebis_group(tidy-drivers MINUTES 5
+nebis_group(tidy-drivers MINUTES 4
     TESTS tidy.drivers
     INPUTS ${tidy} drivers/*pp adapters/*pp bindings/*pp bindings/*.h)
-nebis_group(tidy-programs MINUTES 5
+nebis_group(tidy-programs MINUTES 3
     TESTS tidy.programs
     INPUTS ${tidy} apps/*pp gateway/*pp dashboard/*pp examples/*pp bench/*pp tools/*pp)
 nebis_group(tidy-tests MINUTES 5

@@ -1,8 +1,8 @@
 # Each group ends with this search through the output of its tests.
 nebis_program(nebis-find-secrets SOURCES search.cpp "${Nebis_SOURCE_DIR}/tests/support/planted.cpp")
 target_include_directories(nebis-find-secrets PRIVATE "${Nebis_SOURCE_DIR}/tests")
-# The search fails unless it finds the bait, so this test is in every group.
-nebis_script_test(secrets.bait COMMAND nebis-find-secrets --print-bait LABELS integration)
+# The search fails unless it finds the bait, so this test is in every group. The sanitizers' presets need its label.
+nebis_script_test(secrets.bait COMMAND nebis-find-secrets --print-bait LABELS unit)
 
 # What a refusal tells of the first request by the time that it takes.
 nebis_test(guesses_test SOURCES guesses_servers_test.cpp
