@@ -212,7 +212,7 @@ class Deps(unittest.TestCase):
 
     def test_installed_versions_are_used_if_they_are_new_enough(self):
         self.machine("libboost1.88-dev", "postgresql-16", boosts=("1.83", "1.88"))
-        self.deps("scenes")
+        self.deps("test")
         self.assertEqual({name for name in self.installed() if re.search("boost|postgres|jdk", name)},
                          {"libboost1.88-dev", "libboost-json1.88-dev", "postgresql-16"})
 
