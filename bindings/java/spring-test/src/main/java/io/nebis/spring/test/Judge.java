@@ -3,7 +3,7 @@ package io.nebis.spring.test;
 
 import io.nebis.spring.RejectedException;
 import io.nebis.spring.effects.DeclaredEffects;
-import io.nebis.spring.method.IdempotentMethod;
+import io.nebis.spring.core.IdempotentMethod;
 import io.nebis.spring.test.CrashReport.Verdict;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -3,7 +3,7 @@ package io.nebis.spring.test;
 
 import io.nebis.spring.IdempotentStep;
 import io.nebis.spring.json.Supertypes;
-import io.nebis.spring.method.IdempotentMethod;
+import io.nebis.spring.core.IdempotentMethod;
 import io.nebis.spring.support.SuspendFunctions;
 import io.nebis.spring.web.HttpValues;
 import java.lang.reflect.Method;
@@ -23,7 +23,7 @@ final class Methods {
     }
 
     static boolean hasSteps(IdempotentMethod method) {
-        return method.annotation().steps().length > 0;
+        return method.hasSteps();
     }
 
     /** The method may be null. */

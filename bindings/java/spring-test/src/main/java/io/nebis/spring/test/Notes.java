@@ -2,7 +2,7 @@
 package io.nebis.spring.test;
 
 import io.nebis.spring.effects.DeclaredEffects;
-import io.nebis.spring.method.IdempotentMethod;
+import io.nebis.spring.core.IdempotentMethod;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;

@@ -2,7 +2,7 @@
 package io.nebis.spring.test;
 
 import io.nebis.spring.effects.DeclaredEffects;
-import io.nebis.spring.method.IdempotentMethod;
+import io.nebis.spring.core.IdempotentMethod;
 
 /**
  * A place at which a request can be interrupted.

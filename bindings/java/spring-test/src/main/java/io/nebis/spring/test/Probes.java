@@ -4,7 +4,7 @@ package io.nebis.spring.test;
 import io.nebis.jni.NativeCall;
 import io.nebis.spring.core.CrashHooks;
 import io.nebis.spring.core.Execution;
-import io.nebis.spring.method.IdempotentMethod;
+import io.nebis.spring.core.IdempotentMethod;
 import io.nebis.spring.support.CurrentAttempt;
 import io.nebis.spring.web.CurrentRequest;
 import java.io.IOException;

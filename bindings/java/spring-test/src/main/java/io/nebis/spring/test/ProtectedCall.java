@@ -7,7 +7,7 @@ import io.nebis.jni.Outcome;
 import io.nebis.spring.IdempotentException;
 import io.nebis.spring.effects.Progress;
 import io.nebis.spring.effects.WriteWatch;
-import io.nebis.spring.method.IdempotentMethod;
+import io.nebis.spring.core.IdempotentMethod;
 import java.util.Optional;
 
 /** One call of a protected method or step. Its own thread writes it, and the test's thread reads it. */

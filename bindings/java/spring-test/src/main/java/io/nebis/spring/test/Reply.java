@@ -2,7 +2,7 @@
 package io.nebis.spring.test;
 
 import io.nebis.spring.IdempotentException;
-import io.nebis.spring.method.IdempotentMethod;
+import io.nebis.spring.core.IdempotentMethod;
 import io.nebis.spring.method.MethodKind;
 import java.util.List;
 import java.util.Objects;

@@ -2,7 +2,7 @@
 package io.nebis.spring.checks;
 
 import io.nebis.spring.Idempotent;
-import io.nebis.spring.method.IdempotentMethod;
+import io.nebis.spring.core.DeclaredMethod;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
@@ -16,7 +16,7 @@ public final class CallsOnThis {
     private CallsOnThis() { }
 
     /** Follows the calls on {@code this} back from the method. A caller with a record of its own protects it. */
-    public static void check(IdempotentMethod method) {
+    public static void check(DeclaredMethod method) {
         if (method.targetClass().isInterface()) {
             return; // in a repository or an HTTP client, "this" is the proxy
         }

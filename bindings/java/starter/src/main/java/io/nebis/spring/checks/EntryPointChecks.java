@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.checks;
 
+import io.nebis.spring.core.DeclaredMethod;
+import io.nebis.spring.core.IdempotentMethod;
 import io.nebis.spring.json.Supertypes;
 import io.nebis.spring.key.Parameters;
 import io.nebis.spring.listener.ListenerMethod;
-import io.nebis.spring.method.IdempotentMethod;
 import io.nebis.spring.method.MethodKind;
 import java.lang.reflect.Method;
 import java.util.Arrays;
@@ -75,7 +76,7 @@ public final class EntryPointChecks {
     }
 
     /** Returns whether Spring Cloud Stream may call the method for a message. */
-    public static boolean isStreamConsumer(IdempotentMethod method) {
+    public static boolean isStreamConsumer(DeclaredMethod method) {
         return List.of("accept", "apply").contains(method.method().getName()) && !method.isStep()
                 && Supertypes.include(method.targetClass(), FUNCTIONS)
                 && ClassUtils.isPresent(STREAM, method.targetClass().getClassLoader());
@@ -93,7 +94,7 @@ public final class EntryPointChecks {
     }
 
     private static String problemOfRpc(IdempotentMethod method) {
-        Parameters parameters = new Parameters(method.method());
+        Parameters parameters = method.key().parameters();
         boolean isSecondPhase = parameters.has(TCC_CONTEXTS)
                 && Arrays.stream(method.targetClass().getMethods()).anyMatch(EntryPointChecks::isTry);
         if (isTry(method.method()) || isSecondPhase) {

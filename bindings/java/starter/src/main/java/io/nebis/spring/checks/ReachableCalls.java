@@ -5,9 +5,9 @@ import io.nebis.spring.IdempotentCalls;
 import io.nebis.spring.calls.ChangingCalls;
 import io.nebis.spring.calls.ClientsInFields;
 import io.nebis.spring.checks.MethodCode.Member;
+import io.nebis.spring.core.DeclaredMethod;
 import io.nebis.spring.effects.DeclaredEffects;
 import io.nebis.spring.json.Supertypes;
-import io.nebis.spring.method.IdempotentMethod;
 import java.lang.reflect.Field;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -53,10 +53,10 @@ public final class ReachableCalls {
     private final Map<String, List<Class<?>>> receivers = new HashMap<>();
 
     /** Finds nothing for a method whose calls cannot hold its key. */
-    public ReachableCalls(IdempotentMethod method, BeanFactory beans) {
+    public ReachableCalls(DeclaredMethod method, BeanFactory beans) {
         this.beans = (ConfigurableListableBeanFactory) beans;
         bean = method.targetClass();
-        boolean declaresCalls = method.effects() == DeclaredEffects.EXTERNAL && method.annotation().steps().length == 0;
+        boolean declaresCalls = method.effects() == DeclaredEffects.EXTERNAL && !method.hasSteps();
         String signature = method.method().getName() + Type.getMethodDescriptor(method.method());
         if (!declaresCalls && !"retry".equals(method.requestedSetting("on-unknown"))) {
             follow(method.method().getDeclaringClass(), signature, Set.of("GlobalTransactional"));

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.checks;
 
+import io.nebis.spring.core.DeclaredMethod;
 import io.nebis.spring.json.DeclaredTypes;
-import io.nebis.spring.method.IdempotentMethod;
 import io.nebis.spring.method.MethodKind;
 import io.nebis.spring.method.ValueCodec;
+import java.lang.reflect.Method;
+import java.util.List;
 import java.util.stream.Stream;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.core.ResolvableType;
@@ -15,7 +17,15 @@ import org.springframework.scheduling.config.TaskManagementConfigUtils;
 public final class StepChecks {
     private StepChecks() { }
 
-    public static void check(IdempotentMethod method, BeanFactory beans) {
+    public static void checkKind(Method step) {
+        String kind = DeclaredMethod.stepOf(step).kind();
+        if (!List.of("", "ordered", "independent", "optional", "lookup").contains(kind)) {
+            throw StartupChecks.refusal(step, "its kind is '" + kind + "'; write ordered, independent, optional or "
+                    + "lookup", null);
+        }
+    }
+
+    public static void check(DeclaredMethod method, BeanFactory beans) {
         checkDeclaration(method);
         if (!method.isStep()) {
             return;
@@ -34,11 +44,11 @@ public final class StepChecks {
         });
     }
 
-    private static void checkDeclaration(IdempotentMethod method) {
+    private static void checkDeclaration(DeclaredMethod method) {
         if (method.isStep() && method.kind() != MethodKind.SERVICE) {
             throw new IllegalArgumentException("a controller or listener cannot be a step; move the step to a service");
         }
-        if (method.annotation().steps().length > 0 && Stream.of("io.seata", "org.apache.seata")
+        if (method.hasSteps() && Stream.of("io.seata", "org.apache.seata")
                 .anyMatch(seata -> method.hasAnnotation(seata + ".spring.annotation.GlobalTransactional"))) {
             throw new IllegalArgumentException("it has steps, which a rollback would undo; move @GlobalTransactional "
                     + "to a step");

@@ -5,7 +5,7 @@ import io.nebis.spring.boot.NebisStartupException;
 import io.nebis.spring.effects.DeclaredEffects;
 import io.nebis.spring.json.Accessors;
 import io.nebis.spring.json.Supertypes;
-import io.nebis.spring.method.IdempotentMethod;
+import io.nebis.spring.core.IdempotentMethod;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -36,16 +36,16 @@ public final class StreamBindings {
     private static final String TEST = PACKAGE + "binder.test.TestChannelBinder";
     private static final String PROPERTY = "spring.cloud.stream.";
 
-    private final Collection<? extends IdempotentMethod> methods;
+    private final List<IdempotentMethod> methods;
     private final ConfigurableListableBeanFactory beans;
 
-    private StreamBindings(Collection<? extends IdempotentMethod> methods, ConfigurableListableBeanFactory beans) {
+    private StreamBindings(List<IdempotentMethod> methods, ConfigurableListableBeanFactory beans) {
         this.methods = methods;
         this.beans = beans;
     }
 
     /** Throws one error for all such bindings. */
-    public static void check(Collection<? extends IdempotentMethod> methods, ConfigurableListableBeanFactory beans) {
+    public static void check(List<IdempotentMethod> methods, ConfigurableListableBeanFactory beans) {
         if (ClassUtils.isPresent(FUNCTION, beans.getBeanClassLoader())) {
             new StreamBindings(methods, beans).check();
         }
@@ -79,7 +79,7 @@ public final class StreamBindings {
         functions.forEach(name -> addWithDependencies(name, used));
         Stream<IdempotentMethod> own = functions.stream().flatMap(this::methodsOf);
         Stream<IdempotentMethod> routed = !functions.contains("functionRouter") ? Stream.empty()
-                : methods.stream().filter(EntryPointChecks::isStreamConsumer).map(IdempotentMethod.class::cast);
+                : methods.stream().filter(EntryPointChecks::isStreamConsumer);
         Stream<IdempotentMethod> external = used.stream().sorted().flatMap(this::methodsOf)
                 .filter(method -> method.effects() == DeclaredEffects.EXTERNAL);
         return Stream.of(own, routed, external).flatMap(found -> found).findFirst().orElse(null);
@@ -94,7 +94,7 @@ public final class StreamBindings {
     private Stream<IdempotentMethod> methodsOf(String name) {
         Object bean = beans.getSingleton(name);
         Class<?> type = bean == null ? null : ClassUtils.getUserClass(AopProxyUtils.ultimateTargetClass(bean));
-        return methods.stream().filter(method -> method.targetClass() == type).map(IdempotentMethod.class::cast);
+        return methods.stream().filter(method -> method.targetClass() == type);
     }
 
     /** Returns nothing if the binding keeps a failed message. */

@@ -2,7 +2,8 @@
 package io.nebis.spring.checks;
 
 import io.nebis.spring.IdempotentContext;
-import io.nebis.spring.method.IdempotentMethod;
+import io.nebis.spring.core.DeclaredMethod;
+import io.nebis.spring.core.IdempotentMethod;
 import io.nebis.spring.method.MethodKind;
 import io.nebis.spring.support.SuspendFunctions;
 import java.io.IOException;
@@ -64,7 +65,7 @@ public final class SuspendChecks {
     }
 
     /** Spring's proxy boxes a Result once too often if it is ready before the caller suspends, as a replay can be. */
-    public static void checkResultType(IdempotentMethod method) {
+    public static void checkResultType(DeclaredMethod method) {
         if (!SuspendFunctions.isSuspend(method.method())
                 || !SuspendFunctions.resultType(method.method()).getTypeName().startsWith("kotlin.Result<")) {
             return;

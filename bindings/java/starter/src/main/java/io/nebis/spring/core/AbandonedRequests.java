@@ -3,14 +3,12 @@ package io.nebis.spring.core;
 
 import io.nebis.jni.NativeAbandonedCallback;
 import io.nebis.jni.NativeCall;
-import io.nebis.jni.Request;
 import io.nebis.jni.Result;
 import io.nebis.spring.AbandonedAction;
 import io.nebis.spring.AbandonedCallback;
 import io.nebis.spring.AbandonedRequest;
 import io.nebis.spring.StepState;
 import io.nebis.spring.caller.Caller;
-import io.nebis.spring.caller.Callers;
 import io.nebis.spring.caller.RecordedCaller;
 import io.nebis.spring.caller.SavedLogin;
 import io.nebis.spring.key.SavedArguments;
@@ -18,52 +16,44 @@ import io.nebis.spring.method.ExceptionCodec;
 import io.nebis.spring.method.ReturnTypes;
 import io.nebis.spring.method.ValueCodec;
 import io.nebis.spring.support.LoggedFailure;
+import io.nebis.spring.support.Wrappers;
 import io.nebis.spring.web.UnfinishedRequest;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Arrays;
-import java.util.stream.Stream;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.util.ClassUtils;
-import org.springframework.util.StringUtils;
 
 /** Passes the abandoned requests of one method to its {@link AbandonedCallback}, and carries out the decision. */
 final class AbandonedRequests extends NativeAbandonedCallback {
     private static final Log LOG = LogFactory.getLog(AbandonedRequests.class);
 
-    private final ProtectedMethod method;
+    private final IdempotentMethod method;
+    private final RequestBuilder requests;
+    private final AttemptParts parts;
     private final ConfigurableBeanFactory beans;
-    private final ProtectedMethods methods;
+    private final RegisteredMethods methods;
     private final ContextReadiness readiness;
     private final String beanName;
     private final SavedArguments saved;
-    private final Callers callers;
 
-    AbandonedRequests(ProtectedMethod method, Collaborators shared) {
-        this.method = method;
-        beans = shared.beans();
-        methods = beans.getBean(ProtectedMethods.class);
+    AbandonedRequests(RequestBuilder requests, AttemptParts parts, ConfigurableBeanFactory beans) {
+        this.requests = requests;
+        this.parts = parts;
+        this.beans = beans;
+        method = requests.method();
+        saved = requests.saved();
+        methods = beans.getBean(RegisteredMethods.class);
         readiness = beans.getBean(ContextReadiness.class);
         beanName = beans.resolveEmbeddedValue(method.annotation().onAbandoned());
         if (!beans.containsBean(beanName) || !beans.isTypeMatch(beanName, AbandonedCallback.class)) {
             throw new IllegalArgumentException("onAbandoned names '" + beanName + "', but there is no "
                     + "AbandonedCallback bean of that name");
         }
-        boolean redacts = Stream.of("redact", "redactor").map(method::requestedSetting).anyMatch(StringUtils::hasText);
-        saved = new SavedArguments(method.name(), method.method(), method.targetClass(), shared.valueJson().fields(),
-                redacts);
-        callers = shared.callers();
         // Each question that finds the application starting would delay the next one.
         readiness.watch(running -> method.operation().pauseAbandoned(!running));
-    }
-
-    /** Call it on the caller's thread. */
-    void save(Request request, Object[] arguments) {
-        SavedLogin login = SavedLogin.current(callers);
-        boolean lacksTenant = login.caller().tenant() != null && !request.hasTenant();
-        request.savedArguments(saved.write(arguments, lacksTenant || !login.isPlain() ? login.write() : ""));
     }
 
     @Override
@@ -109,7 +99,7 @@ final class AbandonedRequests extends NativeAbandonedCallback {
         }
         // The callback may have changed its copy of the arguments.
         Object[] arguments = saved.read(stored.savedArguments(), loginOf(stored).caller().principal()).arguments();
-        Throwable failure = ResumedAttempt.run(method, call, methods.proxyOf(method).orElseThrow(), arguments);
+        Throwable failure = ResumedAttempt.run(requests, parts, call, methods.proxyOf(method).orElseThrow(), arguments);
         if (UnfinishedRequest.isOpen(call.answer())) {
             warn("has resumed a request, which did not finish", failure);
         }
@@ -137,7 +127,7 @@ final class AbandonedRequests extends NativeAbandonedCallback {
     }
 
     private static boolean setsUpCaller(AbandonedCallback callback) {
-        return ClassUtils.getMethod(ProtectedMethods.targetClass(callback), "runAsCaller", AbandonedRequest.class,
+        return ClassUtils.getMethod(Wrappers.targetClass(callback), "runAsCaller", AbandonedRequest.class,
                 Runnable.class).getDeclaringClass() != AbandonedCallback.class;
     }
 
@@ -151,14 +141,14 @@ final class AbandonedRequests extends NativeAbandonedCallback {
         if (status != StepState.Status.DONE) {
             return new StepState(step.name(), step.item(), status, null);
         }
-        ProtectedMethod declared = methods.named(method.name() + "." + step.name());
+        IdempotentMethod declared = methods.named(method.name() + "." + step.name());
         boolean isRefusal = declared != null && declared.successRule().hasExpression()
                 && step.response().header(Result.RETURNED_FAILURE.name()) != null;
         return new StepState(step.name(), step.item(), isRefusal ? StepState.Status.REFUSED : status,
                 valueOf(step, declared));
     }
 
-    private static Object valueOf(StartedStep step, ProtectedMethod declared) {
+    private static Object valueOf(StartedStep step, IdempotentMethod declared) {
         try {
             return declared == null || step.notStored() ? null : declared.values().decode(step.response());
         } catch (IOException | RuntimeException unreadable) {

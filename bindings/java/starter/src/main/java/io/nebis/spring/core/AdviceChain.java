@@ -47,6 +47,9 @@ final class AdviceChain {
     /** What a duplicate's checks return if they let it pass. */
     static final Object PASSED = new Object();
 
+    /** Marks the advisor that claims the key. */
+    interface Outer { }
+
     private final Class<?> targetClass;
     private final List<Object> checks;
     private final List<Object> aroundResult;
@@ -60,7 +63,7 @@ final class AdviceChain {
         ProxyFactory replayed = new ProxyFactory();
         boolean inside = false;
         for (Advisor advisor : call.getProxy() instanceof Advised proxy ? proxy.getAdvisors() : new Advisor[0]) {
-            inside |= advisor instanceof OuterAdvisor;
+            inside |= advisor instanceof Outer;
             if (advisor instanceof PointcutAdvisor limited
                     && !limited.getPointcut().getMethodMatcher().matches(call.getMethod(), targetClass)) {
                 continue;

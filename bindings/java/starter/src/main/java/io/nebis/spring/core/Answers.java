@@ -8,6 +8,7 @@ import io.nebis.jni.NativeRules;
 import io.nebis.jni.Outcome;
 import io.nebis.jni.Response;
 import io.nebis.spring.IdempotentException;
+import io.nebis.spring.IdempotentResponseProducer;
 import io.nebis.spring.RepeatSubmitException;
 import io.nebis.spring.listener.ListenerResults;
 import io.nebis.spring.listener.SkippedListener;
@@ -31,10 +32,14 @@ import org.apache.commons.logging.LogFactory;
 
 /** Turns the engine's answer into a value or an exception, for a call that does not return its own. */
 final class Answers {
+    /** Marks a stored response for which the first caller's credentials are not known. */
+    static final Header RESOLVED = new Header("Nebis-Resolved", "true");
     private static final Log LOG = LogFactory.getLog(Answers.class);
     private static final List<Header> REPLAYED = List.of(new Header("Idempotency-Replayed", "true"));
 
-    private final ProtectedMethod method;
+    private final IdempotentMethod method;
+    private final ReplayRules rules;
+    private final SecondCalls secondCalls;
     private final MethodKind kind;
     private final ValueCodec values;
     private final boolean isJob;
@@ -42,16 +47,42 @@ final class Answers {
     /** Null unless duplicates return a value. */
     private final DuplicateValues duplicates;
     private final LongAdder replays = new LongAdder();
+    private volatile AdviceChain advice;
 
-    Answers(ProtectedMethod method, OperationPolicy policy, DuplicateValues duplicates) {
-        committedMessage = policy.message("done-not-stored", "The transaction of this request has committed, but its "
-                + "result is not known here. Look up the result before you send a new request.",
-                "该请求的事务已经提交，但这里没有它的结果。请先查询结果，再发起新的请求。");
+    Answers(IdempotentMethod method, ReplayRules rules, SecondCalls secondCalls, Collaborators shared) {
         this.method = method;
-        this.duplicates = duplicates;
+        this.rules = rules;
+        this.secondCalls = secondCalls;
+        committedMessage = method.policy().message("done-not-stored", "The transaction of this request has committed, "
+                + "but its result is not known here. Look up the result before you send a new request.",
+                "该请求的事务已经提交，但这里没有它的结果。请先查询结果，再发起新的请求。");
         kind = method.kind();
         values = method.values();
         isJob = values.isVoid() && MethodKind.isScheduled(method.method());
+        duplicates = !"return".equals(method.operation().setting("duplicate-handler")) ? null
+                : new DuplicateValues(values.valueClass(), kind,
+                        shared.extension(method.policy(), "response-producer", IdempotentResponseProducer.class));
+    }
+
+    /** The proxy is complete only after start-up. */
+    AdviceChain advice(Invocation invocation) {
+        if (advice == null) {
+            advice = new AdviceChain(invocation.target(), method.targetClass());
+        }
+        return advice;
+    }
+
+    /** Answers and closes a blocking call that has not run. {@code needsChecks} is false if the advice has run. */
+    Object answer(NativeCall call, Invocation invocation, boolean needsChecks) throws Throwable {
+        try (call) {
+            if (needsChecks && lacksAdvice(call.answer(), invocation)) {
+                return deliverThroughAdvice(call, invocation);
+            }
+            Object checked = needsChecks && kind != MethodKind.LISTENER && call.answer().outcome() == Outcome.REPLAYED
+                    ? advice(invocation).check(invocation.target(), () -> method.asReturned(preview(call, invocation)))
+                    : AdviceChain.PASSED;
+            return checked == AdviceChain.PASSED ? method.asReturned(deliver(call, invocation, null)) : checked;
+        }
     }
 
     /** The cause is the exception of this call's own attempt, or null. */
@@ -82,24 +113,24 @@ final class Answers {
         if (isFailure(answer)) {
             boolean reachesCaller = kind != MethodKind.LISTENER && !method.isStep() && !method.returnsFuture();
             return reachesCaller && returnsNothing == values.isVoid()
-                    && method.advice(invocation).isPending(answer.response(), false);
+                    && advice(invocation).isPending(answer.response(), false);
         }
         boolean isAcknowledgment =
                 kind == MethodKind.LISTENER && ListenerResults.acknowledgment(values.valueClass()) != null;
         boolean isFromMethod =
-                "atomic".equals(method.mode()) || answer.response().header(BeanResolver.RESOLVED.name()) != null;
+                "atomic".equals(method.mode()) || answer.response().header(RESOLVED.name()) != null;
         return !returnsNothing && !isAcknowledgment && !answer.notExecuted()
-                && method.advice(invocation).isPending(answer.response(), isFromMethod);
+                && advice(invocation).isPending(answer.response(), isFromMethod);
     }
 
     /** Delivers a result that {@link #lacksAdvice}. The advice cannot turn a refusal of Nebis into a value. */
-    Object deliverThroughAdvice(NativeCall call, Invocation invocation) throws Throwable {
-        method.replayRules().checkIgnoredFields(call.answer().response(), invocation);
+    private Object deliverThroughAdvice(NativeCall call, Invocation invocation) throws Throwable {
+        rules.checkIgnoredFields(call.answer().response(), invocation);
         boolean hasValue = !isFailure(call.answer());
         AtomicBoolean delivered = new AtomicBoolean();
         AtomicReference<Throwable> refusal = new AtomicReference<>();
         try {
-            Object advised = method.advice(invocation).replay(invocation.target(), () -> {
+            Object advised = advice(invocation).replay(invocation.target(), () -> {
                 try {
                     Object value = method.asReturned(deliver(call, invocation, null));
                     delivered.set(true);
@@ -153,8 +184,9 @@ final class Answers {
         if (failure instanceof IdempotentException own && call.httpResponse().status() >= 400) {
             own.initHttpResponse(call.httpResponse());
         }
-        if (!method.steps().isEmpty() && UnfinishedRequest.isOpen(call.answer())) {
-            boolean mayStillSucceed = method.abandoned().isPresent() || !"unfinished".equals(call.answer().problem());
+        if (method.hasSteps() && UnfinishedRequest.isOpen(call.answer())) {
+            boolean mayStillSucceed = !method.annotation().onAbandoned().isEmpty()
+                    || !"unfinished".equals(call.answer().problem());
             invocation.leftUnfinished(
                     new UnfinishedRequest(call.answer(), call.httpResponse(), failure, mayStillSucceed));
         }
@@ -167,11 +199,11 @@ final class Answers {
         if (answer.notStored()) {
             throw answer.isOnlyCommitted() ? Problems.committed(committedMessage) : Problems.doneNotStored(null);
         }
-        method.replayRules().checkIgnoredFields(stored, invocation);
+        rules.checkIgnoredFields(stored, invocation);
         if (isFailure(answer)) {
             throw method.exceptions().decode(stored);
         }
-        RepeatSubmitException refusal = method.replayRules().refusalOf(stored, invocation);
+        RepeatSubmitException refusal = rules.refusalOf(stored, invocation);
         if (refusal != null) {
             throw refusal;
         }
@@ -188,7 +220,7 @@ final class Answers {
     }
 
     /** Returns the response of a controller whose own result was not recorded, because another attempt took over. */
-    Response httpResponse(NativeCall call) {
+    private Response httpResponse(NativeCall call) {
         Answer answer = call.answer();
         if (answer.isOnlyCommitted()) {
             return Problems.committed(committedMessage).getHttpResponse();
@@ -229,12 +261,12 @@ final class Answers {
             invocation.stepCall().answered(answer);
             if (replayed) {
                 replays.add(answer.notStored() ? 0 : 1);
-                return new StepReplay(method, values, method.exceptions(), invocation.stepCall(), answer).deliver();
+                return new StepReplay(method, invocation.stepCall(), answer).deliver();
             }
         }
         boolean isStoredFailure = replayed && isFailure(answer);
         if (finished && !isStoredFailure || outcome == Outcome.MISMATCH && invocation.built().keyIsHeader()) {
-            method.secondCalls().check(invocation);
+            secondCalls.check(invocation);
         }
         if (replayed && !answer.notStored()) {
             return replay(call, invocation);
@@ -277,10 +309,10 @@ final class Answers {
     private Object replay(NativeCall call, Invocation invocation) throws Throwable {
         Answer answer = call.answer();
         Response stored = answer.response();
-        method.replayRules().checkIgnoredFields(stored, invocation);
-        method.replayRules().checkAcknowledged(stored);
+        rules.checkIgnoredFields(stored, invocation);
+        rules.checkAcknowledged(stored);
         boolean failed = isFailure(answer);
-        RepeatSubmitException late = failed ? null : method.replayRules().refusalOf(stored, invocation);
+        RepeatSubmitException late = failed ? null : rules.refusalOf(stored, invocation);
         if (late != null) {
             return Optional.ofNullable(duplicates).flatMap(made -> made.failureValue(invocation, late))
                     .orElseThrow(() -> late);

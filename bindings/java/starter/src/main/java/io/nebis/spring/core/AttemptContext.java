@@ -4,10 +4,11 @@ package io.nebis.spring.core;
 import io.nebis.jni.Attempt;
 import io.nebis.spring.IdempotentContext;
 import io.nebis.spring.steps.CalledSteps;
+import io.nebis.spring.steps.StepRequest;
 import io.nebis.spring.support.CallingAttempt;
 
 /** What the method, its steps and the cloud starter see of a running attempt, whether it blocks or is a Mono. */
-interface AttemptContext extends IdempotentContext, StepCaller, CallingAttempt {
+interface AttemptContext extends IdempotentContext, StepRequest, CallingAttempt {
     AttemptResults results();
 
     @Override
@@ -32,12 +33,12 @@ interface AttemptContext extends IdempotentContext, StepCaller, CallingAttempt {
 
     @Override
     default boolean isWindowed() {
-        return protectedMethod().hasWindow();
+        return method().hasWindow();
     }
 
     @Override
     default boolean isStep() {
-        return protectedMethod().step().isPresent();
+        return method().isStep();
     }
 
     @Override

@@ -45,7 +45,9 @@ import java.util.function.Supplier;
 /** Collects the {@link Facts} of one attempt, and encodes what {@link AttemptRules} makes of them. */
 final class AttemptResults {
     private final NativeCall call;
-    private final ProtectedMethod method;
+    private final IdempotentMethod method;
+    private final AttemptParts parts;
+    private final AdviceChain advice;
     private final OutsideEffects outside;
     private final Invocation invocation;
     private final AttemptWrites writes;
@@ -65,15 +67,17 @@ final class AttemptResults {
     private volatile boolean keepsOwnFailure;
 
     /** {@code watch} may be null, and is asked only if the method's writes are watched. */
-    AttemptResults(ProtectedMethod method, NativeCall call, Invocation invocation, WriteWatch watch) {
+    AttemptResults(AttemptParts parts, NativeCall call, Invocation invocation, WriteWatch watch) {
+        this.parts = parts;
         this.call = call;
-        this.method = method;
         this.invocation = invocation;
-        writes = new AttemptWrites(method, method.contract().watchesWrites() ? watch : null);
+        method = invocation.owner();
+        advice = parts.answers().advice(invocation);
+        writes = new AttemptWrites(method, parts.warnings(), method.contract().watchesWrites() ? watch : null);
         outside = new OutsideEffects(method, call, writes, invocation.request());
-        shared = new SharedValue(method, invocation);
+        shared = new SharedValue(invocation, advice);
         stepCall = invocation.stepCall();
-        steps = method.steps().isEmpty() ? null : new CalledSteps();
+        steps = !method.hasSteps() ? null : new CalledSteps();
         if (steps != null && watch instanceof Effects effects) {
             effects.leaveOutSteps();
             effects.guardWrites(outside::markRecord);
@@ -140,7 +144,7 @@ final class AttemptResults {
 
     /** Returns whether a value may be final although the attempt has written nothing. */
     boolean maySucceed(Object value) {
-        return !markedNotExecuted && method.successRule().maySucceed(value, invocation);
+        return !markedNotExecuted && method.successRule().maySucceed(value, invocation.target(), invocation.exchange());
     }
 
     CalledSteps calledSteps() {
@@ -156,7 +160,7 @@ final class AttemptResults {
                 cause instanceof IdempotentException own && "stopped".equals(own.getProblem()) && steps.threw(own))) {
             return false; // the engine has ended the stopped request, because it is fully undone
         }
-        if (failure != null || !method.needsAcceptance() || !UnfinishedRequest.isOpen(answer)) {
+        if (failure != null || !method.hasSteps() || !UnfinishedRequest.isOpen(answer)) {
             return true;
         }
         // A request that marks itself tells its client of the failure. A listener would acknowledge its message.
@@ -168,7 +172,7 @@ final class AttemptResults {
         if (stepCall != null) {
             stepCall.ran(call.answer(), failure);
         } else if (failure != null) {
-            method.answers().noteOwnFailure(failure, call, invocation);
+            parts.answers().noteOwnFailure(failure, call, invocation);
         }
     }
 
@@ -198,11 +202,10 @@ final class AttemptResults {
     Result success(Object value) {
         Result advised = method.stored().success(value);
         Result own = shared.inPlaceOf(advised);
-        Result result = method.advice(invocation).stamp(invocation.filled().addTo(own != null ? own : advised, value),
+        Result result = advice.stamp(invocation.filled().addTo(own != null ? own : advised, value),
                 own != null || invocation.awaitsAdvice());
         if (stepCall != null) {
-            return method.requests().stepArguments().withChanges(result, stepCall.changes(),
-                    method.stored().maxResponseBytes());
+            return stepCall.arguments().withChanges(result, stepCall.changes(), method.stored().maxResponseBytes());
         }
         return result.notStored() ? result : Result.done(stamp(result.response()));
     }
@@ -232,7 +235,8 @@ final class AttemptResults {
             return ofFailure(hidden, () -> success);
         }
         boolean isFallback = hidden != null && (!isDeclared(hidden) || isRetryable(hidden));
-        Exit exit = isFallback ? Exit.FALLBACK : method.successRule().exitOf(value, success.response(), invocation);
+        Exit exit = isFallback ? Exit.FALLBACK
+                : method.successRule().exitOf(value, success.response(), invocation.target(), invocation.exchange());
         boolean tellsEngine = exit == Exit.FAILURE_VALUE && (steps != null || stepCall != null);
         return end(exit, Choice.NONE, tellsEngine ? success.with(List.of(Result.RETURNED_FAILURE)) : success);
     }
@@ -261,7 +265,7 @@ final class AttemptResults {
                 FailureClassifier.typeNames(deciding), failedStep, method.classifier().engineFlags());
         boolean isNoReply = method.entryPoint().isNoReply(deciding);
         return end(isNoReply || FailureClassifier.isTemporary(deciding) ? Exit.TEMPORARY_EXCEPTION : Exit.EXCEPTION,
-                choice, carrying(method.advice(invocation).stampFailure(encoded, replacement != null), replacement))
+                choice, carrying(advice.stampFailure(encoded, replacement != null), replacement))
                 .with(Circumstance.NO_REPLY, isNoReply)
                 .with(Circumstance.EXPLAINED, failedStep != 0 || method.classifier().isFinal(deciding))
                 .with(Circumstance.BUG, isBugAfterCompletion(deciding))
@@ -272,7 +276,7 @@ final class AttemptResults {
         Result encoded = Result.done(stamp(method.exceptions().encode(failure)))
                 .with(steps == null ? List.of() : List.of(Result.RETURNED_FAILURE));
         return end(Exit.COMMITTED_EXCEPTION, new Choice(choose(failure).declaration(), false),
-                method.advice(invocation).stampFailure(encoded, invocation.awaitsAdvice()))
+                advice.stampFailure(encoded, invocation.awaitsAdvice()))
                 .with(Circumstance.NO_REPLY, method.entryPoint().isNoReply(failure));
     }
 
@@ -304,7 +308,7 @@ final class AttemptResults {
         writes.resolve(dependsOnWrites(end));
         DecidedEnd decided = decideNow(end);
         if (decided.action() == Action.REPORT_COMMIT) {
-            method.warnings().hidesFailure(thrown);
+            parts.warnings().hidesFailure(thrown);
         }
         keepsOwnFailure = decided.action() == Action.REPORT_COMMIT_TO_RETRIES;
         if (stepCall != null) {
@@ -341,7 +345,7 @@ final class AttemptResults {
         boolean retryMayRun = AttemptRules.letsRetryRun(facts, decision);
         String effect = outside.conclude(retryMayRun, writes.repeatable(outside.hasMarkedJournal()));
         if (retryMayRun && effect != null) {
-            method.warnings().wouldRepeat(effect);
+            parts.warnings().wouldRepeat(effect);
             decision = writes.decide(facts.with(Circumstance.SEEN_EFFECT, true));
         } else if (AttemptRules.needsEffectRuledOut(facts, decision) && !outside.ruleOut()) {
             decision = writes.decide(facts.afterEffect());
@@ -486,6 +490,6 @@ final class AttemptResults {
     }
 
     private Response stamp(Response response) {
-        return method.replayRules().stamp(response, invocation);
+        return parts.replayRules().stamp(response, invocation);
     }
 }

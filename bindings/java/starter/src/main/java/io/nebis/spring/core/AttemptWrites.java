@@ -19,13 +19,15 @@ import org.apache.commons.logging.LogFactory;
 final class AttemptWrites {
     private static final Log LOG = LogFactory.getLog(AttemptWrites.class);
 
-    private final ProtectedMethod method;
+    private final IdempotentMethod method;
+    private final WriteWarnings warnings;
     /** Null unless the method's writes are watched. */
     private final WriteWatch watch;
     private final AtomicBoolean warned = new AtomicBoolean();
 
-    AttemptWrites(ProtectedMethod method, WriteWatch watch) {
+    AttemptWrites(IdempotentMethod method, WriteWarnings warnings, WriteWatch watch) {
         this.method = method;
+        this.warnings = warnings;
         this.watch = watch;
     }
 
@@ -51,7 +53,7 @@ final class AttemptWrites {
      */
     String repeatable(boolean hasMarkedJournal) {
         Writes writes = watch == null ? Writes.NONE : watch.writes();
-        if (!method.steps().isEmpty() && (hasMarkedJournal || method.effects() != DeclaredEffects.DATABASE)) {
+        if (method.hasSteps() && (hasMarkedJournal || method.effects() != DeclaredEffects.DATABASE)) {
             return writes == Writes.NONE ? null : "a write outside its steps";
         }
         return writes == Writes.COMMITTED ? "a committed write" : null;
@@ -75,7 +77,7 @@ final class AttemptWrites {
         Facts facts = withWatched(ofExit);
         Decision decision = AttemptRules.decide(facts, watch.writes());
         if (decision.reason() != Reason.EVIDENT) {
-            method.warnings().examine(facts, decision, watch);
+            warnings.examine(facts, decision, watch);
         }
         if (decision.reason() == Reason.DOUBTFUL_WRITE && !warned.getAndSet(true)) {
             LOG.warn("Operation '" + method.name() + "': the outcome is unknown, because " + problem());

@@ -5,20 +5,21 @@ import io.nebis.jni.Attempt;
 import io.nebis.jni.NativeCall;
 import io.nebis.spring.IdempotentContext;
 import io.nebis.spring.caller.ReactiveCaller;
+import io.nebis.spring.steps.StepRequest;
 import io.nebis.spring.support.CurrentAttempt;
 
 /** An attempt of an abandoned request, for which no client waits. */
-abstract class BackgroundAttempt implements IdempotentContext, StepCaller {
-    private final ProtectedMethod method;
+abstract class BackgroundAttempt implements IdempotentContext, StepRequest {
+    private final IdempotentMethod method;
     private final NativeCall call;
 
-    BackgroundAttempt(ProtectedMethod method, NativeCall call) {
+    BackgroundAttempt(IdempotentMethod method, NativeCall call) {
         this.method = method;
         this.call = call;
     }
 
     @Override
-    public final ProtectedMethod protectedMethod() {
+    public final IdempotentMethod method() {
         return method;
     }
 

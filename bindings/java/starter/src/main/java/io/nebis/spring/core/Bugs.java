@@ -2,7 +2,6 @@
 package io.nebis.spring.core;
 
 import io.nebis.spring.json.Supertypes;
-import io.nebis.spring.method.IdempotentMethod;
 import io.nebis.spring.method.MethodKind;
 import io.nebis.spring.web.ExceptionHandlers;
 import java.lang.reflect.UndeclaredThrowableException;
@@ -31,7 +30,7 @@ final class Bugs {
 
     private final Supplier<Predicate<Throwable>> isNamedByHandler;
 
-    Bugs(IdempotentMethod method, BeanFactory beans) {
+    Bugs(DeclaredMethod method, BeanFactory beans) {
         isNamedByHandler = SingletonSupplier.of(() -> ExceptionHandlers.named((ListableBeanFactory) beans,
                 method.kind() == MethodKind.CONTROLLER ? method.targetClass() : null));
     }

@@ -7,6 +7,7 @@ import io.nebis.spring.effects.DataSourceWatcher;
 import io.nebis.spring.json.ArgumentJson;
 import io.nebis.spring.json.ValueJson;
 import io.nebis.spring.key.ExpressionContext;
+import io.nebis.spring.web.CurrentRequest;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
@@ -19,16 +20,24 @@ import org.springframework.expression.EvaluationContext;
 import org.springframework.util.ClassUtils;
 
 /** What all protected methods of an application share. */
-record Collaborators(ConfigurableBeanFactory beans, NativeEngine engine, ApplicationSettings settings,
-                     List<TransactionStrategy> strategies, Callers callers, ArgumentJson argumentJson,
-                     ValueJson valueJson, EvaluationContext expressions, DataSourceWatcher dataSources,
-                     String application, String program) {
+record Collaborators(ConfigurableBeanFactory beans, NativeEngine engine, ApplicationSettings settings, Callers callers,
+                     ArgumentJson argumentJson, ValueJson valueJson, EvaluationContext expressions,
+                     DataSourceWatcher dataSources, String application, String program) {
+    static final String WEBFLUX_FILTER = "nebisWebFluxFilter";
+
     static Collaborators find(ConfigurableListableBeanFactory beans) {
         return new Collaborators(beans, beans.getBean(NativeEngine.class), beans.getBean(ApplicationSettings.class),
-                beans.getBeanProvider(TransactionStrategy.class).orderedStream().toList(), new Callers(beans),
-                new ArgumentJson(), ValueJson.of(beans), ExpressionContext.of(beans),
+                new Callers(beans), new ArgumentJson(), ValueJson.of(beans), ExpressionContext.of(beans),
                 beans.getBean(DataSourceWatcher.class),
                 beans.getBean(Environment.class).getProperty("spring.application.name", ""), programOf(beans));
+    }
+
+    boolean hasWebFlux() {
+        return beans.containsBean(WEBFLUX_FILTER);
+    }
+
+    boolean seesHttp() {
+        return hasWebFlux() || CurrentRequest.hasServlets();
     }
 
     /** Returns the settings by which the engine tells this application from others. */

@@ -3,7 +3,6 @@ package io.nebis.spring.core;
 
 import io.nebis.jni.NativeCall;
 import io.nebis.spring.effects.ConnectionProbe;
-import io.nebis.spring.method.IdempotentMethod;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 

@@ -12,12 +12,12 @@ import org.apache.commons.logging.LogFactory;
 
 /** Asks for what only a method's author knows, in one message for all the methods that lack it. */
 final class Declarations {
-    private static final Log LOG = LogFactory.getLog(ProtectedMethods.class);
+    private static final Log LOG = LogFactory.getLog(Declarations.class);
 
     private Declarations() { }
 
     /** Throws for a missing declaration, and warns of a doubtful one. */
-    static void check(List<ProtectedMethod> methods) {
+    static void check(List<IdempotentMethod> methods) {
         checkStepEnvelopes(methods.stream().filter(step -> step.successRule().envelopeExpression() != null).toList());
         warnOfEnvelopes(methods.stream().filter(method -> method.successRule().looksLikeEnvelope()).toList());
         warnOfGlobalFailures(methods.stream()
@@ -26,7 +26,7 @@ final class Declarations {
                 methods.stream().filter(method -> !method.classifier().generalRetrySettings().isEmpty()).toList());
     }
 
-    private static void warnOfEnvelopes(List<ProtectedMethod> methods) {
+    private static void warnOfEnvelopes(List<IdempotentMethod> methods) {
         if (!methods.isEmpty()) {
             LOG.warn("nebis.idempotent.failure-expression=none replays every value as a success, but these methods "
                     + "seem to return failures too. Give that property a condition, or set " + methods.stream()
@@ -36,7 +36,7 @@ final class Declarations {
         }
     }
 
-    private static void warnOfGlobalFailures(List<ProtectedMethod> methods) {
+    private static void warnOfGlobalFailures(List<IdempotentMethod> methods) {
         if (!methods.isEmpty()) {
             LOG.warn("A failure that one of these methods returns is replayed, because its global transaction commits: "
                     + methods.stream().map(method -> StartupChecks.describe(method.method())).distinct().sorted()
@@ -45,13 +45,13 @@ final class Declarations {
         }
     }
 
-    private static void warnOfGeneralRetries(List<ProtectedMethod> methods) {
+    private static void warnOfGeneralRetries(List<IdempotentMethod> methods) {
         if (methods.isEmpty()) {
             return;
         }
         String names = methods.stream().map(method -> StartupChecks.describe(method.method())).distinct().sorted()
                 .collect(Collectors.joining(", "));
-        ProtectedMethod first = Collections.min(methods, Comparator.comparing(ProtectedMethod::name));
+        IdempotentMethod first = Collections.min(methods, Comparator.comparing(IdempotentMethod::name));
         String lines = first.classifier().generalRetrySettings().stream()
                 .map(setting -> "nebis.idempotent.operations." + first.name() + "." + setting)
                 .collect(Collectors.joining(" and "));
@@ -60,7 +60,7 @@ final class Declarations {
                 + "that operation, as in " + lines);
     }
 
-    private static void checkStepEnvelopes(List<ProtectedMethod> undeclared) {
+    private static void checkStepEnvelopes(List<IdempotentMethod> undeclared) {
         if (undeclared.isEmpty()) {
             return;
         }

@@ -5,7 +5,6 @@ import io.nebis.spring.checks.ReachableCalls;
 import io.nebis.spring.effects.DeclaredEffects;
 import io.nebis.spring.effects.DoubtResolver;
 import io.nebis.spring.effects.R2dbcWatcher;
-import io.nebis.spring.method.IdempotentMethod;
 import io.nebis.spring.method.ReturnTypes;
 import io.nebis.spring.support.SuspendFunctions;
 
@@ -17,7 +16,7 @@ import io.nebis.spring.support.SuspendFunctions;
  */
 record EffectsContract(boolean watchesWrites, DoubtResolver resolver, Runnable staticClients) {
     /** Throws if the method promises to change only rows, and those cannot be watched. */
-    static void check(IdempotentMethod method, Collaborators shared) {
+    static void check(DeclaredMethod method, Collaborators shared) {
         String obstacle = method.effects() == DeclaredEffects.DATABASE ? obstacle(method, shared) : null;
         if (obstacle != null) {
             throw new IllegalArgumentException("it has effects = \"database\", but its writes cannot be watched: "
@@ -35,14 +34,14 @@ record EffectsContract(boolean watchesWrites, DoubtResolver resolver, Runnable s
     }
 
     /** For an "external" method, the watch shows whether a rollback of the caller's transaction would lose its rows. */
-    static EffectsContract of(IdempotentMethod method, Collaborators shared) {
+    static EffectsContract of(DeclaredMethod method, Collaborators shared) {
         return new EffectsContract(method.effects() == DeclaredEffects.DATABASE || obstacle(method, shared) == null,
                 shared.beans().getBean(DoubtResolver.class),
                 new ReachableCalls(method, shared.beans()).watchOfStaticClients());
     }
 
-    private static void checkMark(IdempotentMethod method, Collaborators shared) {
-        if (method.effects() != DeclaredEffects.EXTERNAL || method.annotation().steps().length > 0) {
+    private static void checkMark(DeclaredMethod method, Collaborators shared) {
+        if (method.effects() != DeclaredEffects.EXTERNAL || method.hasSteps()) {
             throw new IllegalArgumentException("marksEffectStart is only for a method with effects = \"external\"; "
                     + "remove it");
         }
@@ -53,7 +52,7 @@ record EffectsContract(boolean watchesWrites, DoubtResolver resolver, Runnable s
         }
     }
 
-    private static String obstacle(IdempotentMethod method, Collaborators shared) {
+    private static String obstacle(DeclaredMethod method, Collaborators shared) {
         R2dbcWatcher r2dbc = shared.beans().getBean(R2dbcWatcher.class);
         if (ReturnTypes.returnsMono(method.method())) {
             String obstacle = r2dbc.obstacle();

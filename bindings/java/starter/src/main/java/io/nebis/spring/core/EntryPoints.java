@@ -5,7 +5,6 @@ import io.nebis.spring.checks.EntryPointChecks;
 import io.nebis.spring.dubbo.DubboMethod;
 import io.nebis.spring.grpc.GrpcMethod;
 import io.nebis.spring.listener.ManualListener;
-import io.nebis.spring.method.IdempotentMethod;
 import io.nebis.spring.method.MethodKind;
 import io.nebis.spring.method.ReturnTypes;
 import io.nebis.spring.rpc.EntryPoint;
@@ -20,7 +19,7 @@ final class EntryPoints {
     private EntryPoints() { }
 
     /** Throws IllegalArgumentException for a method that its transport calls in a way that cannot be protected. */
-    static EntryPoint of(IdempotentMethod method) {
+    static EntryPoint of(DeclaredMethod method) {
         if (Arrays.stream(method.method().getParameterTypes()).anyMatch(ReturnTypes::isGrpcObserver)) {
             EntryPoint unary = GrpcMethod.of(method.method(), method.targetClass());
             if (method.isStep()) {

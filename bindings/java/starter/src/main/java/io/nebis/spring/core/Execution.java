@@ -4,7 +4,6 @@ package io.nebis.spring.core;
 import io.nebis.jni.Result;
 import io.nebis.spring.effects.Effects;
 import io.nebis.spring.effects.Writes;
-import io.nebis.spring.method.IdempotentMethod;
 import io.nebis.spring.rpc.LateReply;
 import io.nebis.spring.rules.Facts.Circumstance;
 import io.nebis.spring.rules.Facts.TransactionEnd;
@@ -16,9 +15,6 @@ import org.aopalliance.intercept.MethodInvocation;
 
 /** One attempt, as a {@link TransactionPlan} sees it. */
 public interface Execution extends StepRequest {
-    /** Returns the method. */
-    IdempotentMethod method();
-
     /** Runs the remaining interceptors and the method. */
     Object proceed() throws Throwable;
 

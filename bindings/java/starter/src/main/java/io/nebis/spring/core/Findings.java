@@ -21,11 +21,11 @@ final class Findings {
     private Findings() { }
 
     /** Returns null if the outcome is still unknown. Throws IllegalArgumentException for a value that does not fit. */
-    static Result encode(ProtectedMethod method, Finding finding) {
+    static Result encode(IdempotentMethod method, Finding finding) {
         return switch (finding.certainty()) {
             case DONE -> happened(method, finding.value());
             case REJECTED -> new Result(Certainty.REJECTED,
-                    method.exceptions().encode((Throwable) finding.value()).with(List.of(BeanResolver.RESOLVED)), false,
+                    method.exceptions().encode((Throwable) finding.value()).with(List.of(Answers.RESOLVED)), false,
                     FailureClassifier.typeNames((Throwable) finding.value()));
             case NOT_EXECUTED -> Result.failed(Certainty.NOT_EXECUTED, "the resolver found no effect");
             default -> null;
@@ -38,7 +38,7 @@ final class Findings {
     }
 
     /** Its caller can be told, so it also refuses a value that a retry would not get. */
-    static Result forOperator(ProtectedMethod method, Finding finding) {
+    static Result forOperator(IdempotentMethod method, Finding finding) {
         Result result = encode(method, finding);
         if (result == null) {
             throw new IllegalArgumentException("the finding has no outcome; leave such a request as it is");
@@ -63,7 +63,7 @@ final class Findings {
         return result;
     }
 
-    private static Result happened(ProtectedMethod method, Object found) {
+    private static Result happened(IdempotentMethod method, Object found) {
         if (method.values().isVoid()) {
             return method.stored().success(null);
         }
@@ -80,7 +80,7 @@ final class Findings {
                     + "'; give a " + stored + ", as the method does");
         }
         Result result = method.stored().success(value);
-        return result.notStored() ? result : result.with(List.of(BeanResolver.RESOLVED));
+        return result.notStored() ? result : result.with(List.of(Answers.RESOLVED));
     }
 
     /** Also looks into containers, whose classes do not show what they hold. */
@@ -101,7 +101,7 @@ final class Findings {
         return type.toClass() == Object.class || items.stream().allMatch(item -> fits(item, type));
     }
 
-    private static boolean isReadable(ProtectedMethod method, Response response) {
+    private static boolean isReadable(IdempotentMethod method, Response response) {
         try {
             method.values().decode(response);
             return true;

@@ -46,8 +46,6 @@ import org.springframework.web.servlet.handler.MappedInterceptor;
 @AutoConfiguration
 @Import(IdempotentConfiguration.Proxies.class)
 public class IdempotentConfiguration {
-    static final String WEBFLUX_FILTER = "nebisWebFluxFilter";
-
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
     static ProtectedMethods nebisProtectedMethods(ConfigurableListableBeanFactory beans) {
@@ -130,7 +128,7 @@ public class IdempotentConfiguration {
         return settings -> {
             for (String key : settings.keys()) {
                 if (application.take(key, settings.get(key))
-                        || key.endsWith(BeanResolver.SETTING) && BeanResolver.isBean(beans, settings.get(key))) {
+                        || key.endsWith(OperationPolicy.RESOLVER) && BeanResolver.isBean(beans, settings.get(key))) {
                     settings.remove(key);
                 }
             }
@@ -190,7 +188,7 @@ public class IdempotentConfiguration {
         /** As many as Tomcat has by default. */
         private static final int MAX_WORKERS = 200;
 
-        @Bean(WEBFLUX_FILTER)
+        @Bean(Collaborators.WEBFLUX_FILTER)
         RequestFilter nebisWebFluxFilter() {
             return new RequestFilter();
         }

@@ -3,6 +3,7 @@ package io.nebis.spring.core;
 
 import io.nebis.spring.checks.StartupChecks;
 import io.nebis.spring.support.Mocks;
+import io.nebis.spring.support.Wrappers;
 import java.lang.reflect.Method;
 import java.util.Arrays;
 import java.util.List;
@@ -44,7 +45,7 @@ final class IdempotentPostProcessor implements SmartInstantiationAwareBeanPostPr
     @Override
     public Object postProcessAfterInitialization(Object bean, String name) {
         if (!(bean instanceof AopInfrastructureBean)) {
-            check(ProtectedMethods.targetClass(bean));
+            check(Wrappers.targetClass(bean));
             addInnerAdvice(bean);
         }
         return bean;
@@ -61,7 +62,7 @@ final class IdempotentPostProcessor implements SmartInstantiationAwareBeanPostPr
                 continue;
             }
             Object bean = beans.getSingleton(name);
-            Class<?> declared = bean == null ? beans.getType(name, false) : ProtectedMethods.targetClass(bean);
+            Class<?> declared = bean == null ? beans.getType(name, false) : Wrappers.targetClass(bean);
             if (declared == null || declared.isInterface() || bean instanceof AopInfrastructureBean) {
                 continue;
             }

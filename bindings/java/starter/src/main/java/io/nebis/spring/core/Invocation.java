@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
+import io.nebis.jni.Header;
 import io.nebis.jni.NativeCall;
 import io.nebis.jni.NativeRules;
 import io.nebis.spring.IdempotentException;
@@ -10,19 +11,31 @@ import io.nebis.spring.listener.MessageWait;
 import io.nebis.spring.method.FilledArguments;
 import io.nebis.spring.method.MethodKind;
 import io.nebis.spring.rpc.RpcRequest;
+import io.nebis.spring.steps.Step;
 import io.nebis.spring.steps.StepCall;
+import io.nebis.spring.steps.StepRequest;
 import io.nebis.spring.support.SuspendFunctions;
 import io.nebis.spring.web.ControllerExchange;
 import io.nebis.spring.web.CurrentRequest;
 import io.nebis.spring.web.InboundRequest;
 import io.nebis.spring.web.UnfinishedRequest;
 import java.lang.reflect.Method;
+import java.util.function.Function;
 import org.aopalliance.intercept.MethodInvocation;
 import org.springframework.aop.ProxyMethodInvocation;
 
 /** One call of a protected method, before it is known whether the method runs. */
 final class Invocation implements IdempotentInvocation {
-    private final ProtectedMethod owner;
+    /**
+     * A request whose key is its content.
+     *
+     * @param series see {@link NativeOperation#noteRequest}; null if it is not asked for
+     * @param unusedKey a header that the client seems to mean as its key, with a digest as the value; or null
+     */
+    record Arrival(long time, Long series, Header unusedKey) { }
+
+    private final RequestBuilder requests;
+    private final IdempotentMethod owner;
     private final ProxyMethodInvocation target;
     private final InboundRequest request;
     private final ControllerExchange exchange;
@@ -31,16 +44,17 @@ final class Invocation implements IdempotentInvocation {
     private volatile boolean awaitsAdvice;
     private RequestBuilder.Built built;
     private RuntimeException buildFailure;
-    private volatile ReplayRules.Arrival arrival;
+    private volatile Arrival arrival;
     private StepCall stepCall;
     private boolean isResumed;
     private MessageWait messageWait;
     private volatile UnfinishedRequest unfinished;
     private volatile IdempotentException refusal;
 
-    Invocation(ProtectedMethod owner, MethodInvocation target, InboundRequest request, ControllerExchange exchange,
+    Invocation(RequestBuilder requests, MethodInvocation target, InboundRequest request, ControllerExchange exchange,
                boolean nested) {
-        this.owner = owner;
+        this.requests = requests;
+        owner = requests.method();
         this.target = (ProxyMethodInvocation) target;
         this.request = request;
         this.exchange = exchange;
@@ -49,15 +63,14 @@ final class Invocation implements IdempotentInvocation {
                 exchange != null || request instanceof RpcRequest remote && remote.isAnsweredBy(owner.method()));
     }
 
-    static Invocation ofStep(ProtectedMethod step, MethodInvocation target, StepCaller caller) {
-        Invocation invocation = new Invocation(step, target, CurrentRequest.get(), null, true);
-        invocation.stepCall = new StepCall(step, step.step().orElseThrow(), caller,
-                step.requests().stepArguments().watch(invocation.arguments()));
+    static Invocation ofStep(RequestBuilder requests, Step step, MethodInvocation target, StepRequest caller) {
+        Invocation invocation = new Invocation(requests, target, CurrentRequest.get(), null, true);
+        invocation.stepCall = new StepCall(requests.method(), step, caller, invocation.arguments());
         return invocation;
     }
 
-    static Invocation ofAbandoned(ProtectedMethod request, MethodInvocation target) {
-        Invocation invocation = new Invocation(request, target, InboundRequest.NONE, null, false);
+    static Invocation ofAbandoned(RequestBuilder requests, MethodInvocation target) {
+        Invocation invocation = new Invocation(requests, target, InboundRequest.NONE, null, false);
         invocation.isResumed = true;
         return invocation;
     }
@@ -67,7 +80,7 @@ final class Invocation implements IdempotentInvocation {
         return isResumed;
     }
 
-    ProtectedMethod owner() {
+    IdempotentMethod owner() {
         return owner;
     }
 
@@ -116,13 +129,13 @@ final class Invocation implements IdempotentInvocation {
     }
 
     /** Pauses a call that has no answer yet, if its transport would otherwise repeat it. Returns whether it did. */
-    boolean waitsAfter(IdempotentException answer) {
+    boolean waitsAfter(IdempotentException answer, Function<Invocation, MessageWait> waitOfMessage) {
         if (request instanceof RpcRequest remote && remote.isAnsweredBy(owner.method())) {
             return NativeRules.redeliveryFor(answer.getProblem()) == NativeRules.Redelivery.WAIT
                     && remote.call().pause();
         }
         if (!nested && messageWait == null) {
-            messageWait = owner.listeners().waitFor(this);
+            messageWait = waitOfMessage.apply(this);
         }
         return !nested && messageWait.pausesAfter(answer);
     }
@@ -152,11 +165,11 @@ final class Invocation implements IdempotentInvocation {
     }
 
     /** Returns null unless the key is the content, and the method's repeats are checked. */
-    ReplayRules.Arrival arrival() {
+    Arrival arrival() {
         return arrival;
     }
 
-    void arrived(ReplayRules.Arrival noted) {
+    void arrived(Arrival noted) {
         arrival = noted;
     }
 
@@ -176,11 +189,16 @@ final class Invocation implements IdempotentInvocation {
 
     /** Returns the invocation for one subscription. */
     Invocation copy(boolean inAttempt) {
-        Invocation copy = new Invocation(owner, target, request, exchange, nested || inAttempt);
+        Invocation copy = within(request, exchange, inAttempt);
         copy.built = built;
         copy.stepCall = stepCall;
         copy.buildFailure = buildFailure;
         return copy;
+    }
+
+    /** Returns the same call with the request of a subscriber. */
+    Invocation within(InboundRequest other, ControllerExchange otherExchange, boolean inAttempt) {
+        return new Invocation(requests, target, other, otherExchange, nested || inAttempt);
     }
 
     boolean isBuilt() {
@@ -193,9 +211,7 @@ final class Invocation implements IdempotentInvocation {
             throw buildFailure;
         }
         if (built == null) {
-            built = owner.requests().build(this);
-            built.request().message(owner.listeners().currentMessage());
-            owner.abandoned().ifPresent(requests -> requests.save(built.request(), arguments()));
+            built = requests.build(this);
         }
         return built;
     }
@@ -217,6 +233,6 @@ final class Invocation implements IdempotentInvocation {
 
     @Override
     public String header(String name) {
-        return owner.requests().header(arguments(), name);
+        return requests.header(arguments(), name);
     }
 }

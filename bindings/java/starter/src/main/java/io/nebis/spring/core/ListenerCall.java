@@ -9,13 +9,13 @@ import io.nebis.spring.method.ReturnTypes;
 
 /** The call of a protected method for a container's message. */
 final class ListenerCall implements Delivery.Call {
-    private final ProtectedMethod method;
+    private final Claims claims;
     private final Invocation invocation;
     /** Null unless the engine let the method start. */
     private NativeCall started;
 
-    ListenerCall(ProtectedMethod method, Invocation invocation) {
-        this.method = method;
+    ListenerCall(Claims claims, Invocation invocation) {
+        this.claims = claims;
         this.invocation = invocation;
     }
 
@@ -27,10 +27,10 @@ final class ListenerCall implements Delivery.Call {
     /** It throws also for a method that returns a future, because containers drop a message whose future fails. */
     @Override
     public Object proceed() throws Throwable {
-        NativeCall call = method.begin(invocation);
+        NativeCall call = claims.claim(invocation);
         started = call.answer() == null ? call : null;
-        return started != null ? new RunningAttempt(method, call, invocation, null).run()
-                : method.answer(call, invocation, true);
+        return started != null ? new RunningAttempt(claims.parts(), call, invocation, null).run()
+                : claims.parts().answers().answer(call, invocation, true);
     }
 
     @Override
@@ -46,7 +46,7 @@ final class ListenerCall implements Delivery.Call {
     @Override
     public Object skip() {
         SkippedListener.acknowledge(invocation.arguments());
-        Class<?> type = method.method().getReturnType();
-        return method.asReturned(type.isPrimitive() ? ReturnTypes.empty(type) : null);
+        Class<?> type = invocation.method().getReturnType();
+        return invocation.owner().asReturned(type.isPrimitive() ? ReturnTypes.empty(type) : null);
     }
 }

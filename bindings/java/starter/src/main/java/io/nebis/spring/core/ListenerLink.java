@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
-import io.nebis.jni.BrokerMessage;
 import io.nebis.jni.Certainty;
 import io.nebis.jni.NativeCall;
 import io.nebis.jni.NativeOperation;
@@ -9,44 +8,26 @@ import io.nebis.jni.Outcome;
 import io.nebis.jni.Request;
 import io.nebis.jni.Result;
 import io.nebis.spring.IdempotentException;
-import io.nebis.spring.listener.Delivery;
 import io.nebis.spring.listener.ListenerMethod;
 import io.nebis.spring.listener.MessageWait;
 import io.nebis.spring.listener.Subscriptions;
-import io.nebis.spring.method.MethodKind;
 import io.nebis.spring.web.InboundRequest;
 import java.util.function.BooleanSupplier;
+import org.springframework.beans.factory.BeanFactory;
 
 /** Connects a protected method to the containers that call it, directly or through a listener. */
 final class ListenerLink {
-    private final ProtectedMethod method;
-    /** Null unless the method is a listener. */
-    private final ListenerMethod listener;
+    private final IdempotentMethod method;
     /** Null without the listeners' auto-configuration. */
     private final Subscriptions subscriptions;
 
-    ListenerLink(ProtectedMethod method, Collaborators shared) {
+    /** {@code listener} is null unless the method is one. */
+    ListenerLink(IdempotentMethod method, ListenerMethod listener, BeanFactory beans) {
         this.method = method;
-        listener = method.kind() != MethodKind.LISTENER ? null : new ListenerMethod(method.method(),
-                method.targetClass(), method.operation(), method.requests().usesMessageIds(),
-                method.requests().hasOwnKey(), method.annotation().shared(), method.hasWindow());
-        subscriptions = shared.beans().getBeanProvider(Subscriptions.class).getIfAvailable();
+        subscriptions = beans.getBeanProvider(Subscriptions.class).getIfAvailable();
         if (listener != null && subscriptions != null) {
             subscriptions.add(listener);
         }
-    }
-
-    /** Makes the call, through the delivery of its message if it has one. */
-    Object run(Invocation invocation) throws Throwable {
-        Delivery delivery = delivery();
-        return delivery == null ? method.run(invocation, null)
-                : delivery.handle(listener, new ListenerCall(method, invocation));
-    }
-
-    /** Returns the message for which a container calls the method on this thread, or null. */
-    BrokerMessage currentMessage() {
-        Delivery delivery = delivery();
-        return delivery == null ? null : delivery.message(listener);
     }
 
     /** Returns the wait of a call that has no delivery of its own. */
@@ -56,7 +37,7 @@ final class ListenerLink {
 
     /** A request with steps runs its method before it meets the step that holds it. */
     void failedInAttempt(Invocation invocation, IdempotentException failure) {
-        if (!method.steps().isEmpty() && !invocation.isNested()) {
+        if (method.hasSteps() && !invocation.isNested()) {
             waitFor(invocation).noteIfHeld(failure);
         }
     }
@@ -66,7 +47,7 @@ final class ListenerLink {
         NativeOperation operation = method.operation();
         Request request = invocation.built().request();
         String onUnknown = operation.setting("on-unknown");
-        if (!method.steps().isEmpty() || "hold".equals(onUnknown)) {
+        if (method.hasSteps() || "hold".equals(onUnknown)) {
             return () -> operation.isHeld(request);
         }
         boolean canAsk = "ask".equals(onUnknown) && "execute".equals(method.mode())
@@ -76,7 +57,7 @@ final class ListenerLink {
 
     /** Asks the resolver as a retry does. If the method may run, the key is freed for the listener's next call. */
     private boolean staysUnknown(Invocation invocation) {
-        Runnable untrack = BeanResolver.track(invocation);
+        Runnable untrack = ClaimingCalls.track(invocation);
         try (NativeCall call = method.operation().begin(invocation.built().request())) {
             if (call.answer() != null) {
                 return call.answer().outcome() == Outcome.UNKNOWN;
@@ -86,9 +67,5 @@ final class ListenerLink {
         } finally {
             untrack.run();
         }
-    }
-
-    private Delivery delivery() {
-        return listener == null || RunningAttempt.isActive() ? null : Delivery.to(listener);
     }
 }

@@ -10,7 +10,6 @@ import io.nebis.jni.Result;
 import io.nebis.spring.IdempotentContext;
 import io.nebis.spring.NotExecutedException;
 import io.nebis.spring.OutcomeUnknownException;
-import io.nebis.spring.StepFault;
 import io.nebis.spring.effects.DeclaredEffects;
 import io.nebis.spring.effects.ReactiveEffects;
 import io.nebis.spring.effects.Writes;
@@ -38,8 +37,9 @@ import reactor.util.context.ContextView;
 final class MonoAttempt implements AttemptContext, ReactiveAttempt {
     private static final Log LOG = LogFactory.getLog(MonoAttempt.class);
 
-    private final MonoCall subscription;
-    private final ProtectedMethod method;
+    private final MonoSubscription subscription;
+    private final Answers answers;
+    private final IdempotentMethod method;
     private final Invocation invocation;
     private final AsyncCall call;
     private final AttemptResults results;
@@ -58,16 +58,17 @@ final class MonoAttempt implements AttemptContext, ReactiveAttempt {
     private volatile boolean ended;
     private volatile int savepointRollbacks;
 
-    MonoAttempt(MonoCall subscription, AsyncCall call) {
+    MonoAttempt(AttemptParts parts, MonoSubscription subscription, AsyncCall call) {
         this.subscription = subscription;
         this.call = call;
-        method = subscription.method();
+        answers = parts.answers();
         invocation = subscription.invocation();
+        method = invocation.owner();
         call.call().attempt(); // keeps it readable after the call has closed
         effects = new ReactiveEffects(subscription.context().getOrDefault(ReactiveEffects.class, null),
                 method.contract().resolver());
-        results = new AttemptResults(method, call.call(), invocation, effects);
-        method.secondCalls().started(invocation);
+        results = new AttemptResults(parts, call.call(), invocation, effects);
+        parts.secondCalls().started(invocation);
         exchange = method.stored().storesResponses() ? invocation.exchange() : null;
     }
 
@@ -96,7 +97,7 @@ final class MonoAttempt implements AttemptContext, ReactiveAttempt {
     }
 
     @Override
-    public ProtectedMethod protectedMethod() {
+    public IdempotentMethod method() {
         return method;
     }
 
@@ -141,7 +142,8 @@ final class MonoAttempt implements AttemptContext, ReactiveAttempt {
             results.enteredFrom(subscription.context().getOrDefault(IdempotentContext.class, null));
             results.starting();
             return ended ? late : watchTransaction().flatMap(active -> active ? resolvingDoubts(work) : work)
-                    .doOnSuccess(results::returned).doOnSuccess(value -> method.reach(StepFault.IN));
+                    .doOnSuccess(results::returned)
+                    .doOnSuccess(value -> Optional.ofNullable(invocation.stepCall()).ifPresent(StepCall::hasWorked));
         }).doOnError(results::threw).doOnTerminate(running::decrementAndGet)
                 .contextWrite(context -> context.put(ReactiveEffects.class, effects));
     }
@@ -191,7 +193,7 @@ final class MonoAttempt implements AttemptContext, ReactiveAttempt {
     private boolean isIndependentOfCaller(boolean maySucceed) {
         boolean hasNoOpenWrite = method.contract().watchesWrites() && !effects.hasOpenWrites();
         boolean dependsOnRollback = maySucceed && effects.writes() != Writes.COMMITTED;
-        if (!AttemptRules.waitsForCaller(!hasNoOpenWrite, dependsOnRollback, method.needsAcceptance())) {
+        if (!AttemptRules.waitsForCaller(!hasNoOpenWrite, dependsOnRollback, method.hasSteps())) {
             transaction = CompletableFuture.completedFuture(Ending.COMMITTED);
         }
         return transaction.isDone();
@@ -208,7 +210,7 @@ final class MonoAttempt implements AttemptContext, ReactiveAttempt {
     private void finishWithResponse(Object value, Response sent, Function<Response, Result> rendered) {
         finish(() -> endOf(value, null, () -> rendered.apply(sent)), () -> {
             if (sent != null && sent.body() != null) {
-                method.answers().inPlaceOf(sent, call.call(), results.isAccepted(call.call().answer(), null))
+                answers.inPlaceOf(sent, call.call(), results.isAccepted(call.call().answer(), null))
                         .ifPresent(exchange::respondWith);
             }
             return null;

@@ -21,11 +21,10 @@ final class MonoStep {
             StepCall call = invocation.stepCall();
             Mono<Object> result = Mono.defer(() -> {
                 call.starting();
-                return ((Mono<?>) MonoCall.of(invocation.owner(), invocation)).cast(Object.class)
-                        .contextWrite(ReactiveEffects::forStep);
+                return ((Mono<?>) MonoCall.of(step.of(call.caller().method()).claims(), invocation))
+                        .cast(Object.class).contextWrite(ReactiveEffects::forStep);
             }).doOnSuccess(value -> call.returned()).doOnError(call::threw);
-            return invocation.owner().step().orElseThrow().isIndependent() ? inParallel(result, call)
-                    : onEarlyCancel(result, call::interrupt);
+            return call.isIndependent() ? inParallel(result, call) : onEarlyCancel(result, call::interrupt);
         });
     }
 

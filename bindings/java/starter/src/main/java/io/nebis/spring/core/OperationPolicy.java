@@ -6,7 +6,6 @@ import io.nebis.spring.IdempotentStep;
 import io.nebis.spring.boot.DefaultsCheck;
 import io.nebis.spring.checks.EntryPointChecks;
 import io.nebis.spring.effects.DeclaredEffects;
-import io.nebis.spring.steps.Step;
 import java.lang.reflect.Method;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -26,6 +25,7 @@ final class OperationPolicy {
     static final List<String> KEY_SOURCES =
             List.of("key-expression", "key-from-header", "key-from-token", "key-fields", "key-generator", "key-rule");
 
+    static final String RESOLVER = "outcome-resolver";
     private static final String EFFECTS = "effects";
     /** The engine gives a step these settings of its request. */
     private static final List<String> INHERITED = List.of("datasource-name", "table-name", "shards");
@@ -40,6 +40,7 @@ final class OperationPolicy {
     private final List<String> steps;
     private final boolean hasWindow;
     private final DeclaredEffects effects;
+    private final String resolver;
     private final Map<String, String> annotated = new LinkedHashMap<>();
 
     /** {@code parent} is null unless the method is a step. */
@@ -53,7 +54,7 @@ final class OperationPolicy {
         steps = Arrays.stream(annotation.steps()).map(placeholders).toList();
         put("steps", String.join(",", steps));
         put("step-of", parent == null ? "" : parent.name);
-        put("step-kind", parent == null ? "" : Step.annotationOf(method).kind());
+        put("step-kind", parent == null ? "" : DeclaredMethod.stepOf(method).kind());
         put("key-from-header", annotation.keyFromHeader());
         put("key-from-token", annotation.keyFromToken());
         if (!EntryPointChecks.ROCKETMQ_KEYS.equals(annotation.keyGenerator())) { // that names the default key
@@ -95,11 +96,12 @@ final class OperationPolicy {
             allowCorrectedRequests();
         }
         if (parent != null) {
-            putUndo(Step.annotationOf(method));
+            putUndo(DeclaredMethod.stepOf(method));
         }
         if (hasWindow) {
             putWindow(placeholders.apply(annotation.window()).strip());
         }
+        resolver = chooseResolver(annotation.outcomeResolver());
     }
 
     /** Returns the class and method name. One that is too long or has other characters ends with a hash of it. */
@@ -153,6 +155,15 @@ final class OperationPolicy {
         return steps;
     }
 
+    /** Returns the name of the resolver's bean or plug-in, or null. */
+    String resolver() {
+        return resolver;
+    }
+
+    boolean isStep() {
+        return parent != null;
+    }
+
     boolean isLookup() {
         return "lookup".equals(annotated.get("step-kind"));
     }
@@ -199,11 +210,11 @@ final class OperationPolicy {
         return application.namesBean(key, value);
     }
 
-    /** Returns the settings that follow from the resolver, which may be null, and from the profile. */
-    List<String> impliedSettings(String resolver) {
+    /** Returns the settings that follow from the resolver, if it is to be asked, and from the profile. */
+    List<String> impliedSettings(boolean asksResolver) {
         List<String> settings = new ArrayList<>();
-        if (resolver != null) {
-            settings.addAll(List.of("on-unknown=ask", BeanResolver.SETTING + "=" + resolver));
+        if (asksResolver) {
+            settings.addAll(List.of("on-unknown=ask", RESOLVER + "=" + resolver));
         } else if (effects == DeclaredEffects.EXTERNAL && requested("profile") != null
                 && requested("on-unknown") == null && !isLookup()) {
             settings.add("on-unknown=hold"); // the profile "article" would run the method again
@@ -215,7 +226,7 @@ final class OperationPolicy {
     }
 
     /** Returns the settings to register: the given ones, overridden by those of the annotation that name no bean. */
-    List<String> forEngine(List<String> given) {
+    List<String> forEngine(List<String> given, boolean hasBusinessKey) {
         Map<String, String> all = new LinkedHashMap<>();
         given.forEach(setting -> all.put(setting.split("=", 2)[0], setting));
         annotated.forEach((key, value) -> {
@@ -226,7 +237,24 @@ final class OperationPolicy {
                 all.put(key, key + "=" + value);
             }
         });
+        if (hasBusinessKey && choosesCorrections()) { // the client has no other key for a corrected request
+            all.put("corrected-requests", "corrected-requests=allow");
+        }
         return List.copyOf(all.values());
+    }
+
+    private String chooseResolver(String declared) {
+        boolean hasNoEffect = !steps.isEmpty() || isLookup();
+        if (hasNoEffect && declared.isEmpty() && !isOwn(RESOLVER)) {
+            return null; // a general resolver serves the steps that have effects
+        }
+        if (declared.isEmpty() || inSection(RESOLVER) != null) {
+            return requested(RESOLVER);
+        }
+        if (inAnnotation(RESOLVER) != null) {
+            throw new IllegalArgumentException(RESOLVER + " is set twice; keep one of them");
+        }
+        return placeholders.apply(declared);
     }
 
     /** Also sets what follows from the effects. */
@@ -305,10 +333,14 @@ final class OperationPolicy {
     }
 
     /** A request that had no effect leaves its key free for a corrected one. */
-    void allowCorrectedRequests() {
-        if ("automatic".equals(Objects.toString(requested("corrected-requests"), "automatic"))) {
+    private void allowCorrectedRequests() {
+        if (choosesCorrections()) {
             annotated.put("corrected-requests", "allow");
         }
+    }
+
+    private boolean choosesCorrections() {
+        return "automatic".equals(Objects.toString(requested("corrected-requests"), "automatic"));
     }
 
     /** The engine decides what a failure means, by what the steps have done. The method itself may have only rows. */

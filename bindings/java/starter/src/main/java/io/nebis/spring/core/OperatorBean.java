@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
 import org.springframework.beans.factory.BeanFactory;
 
 /** The {@link IdempotentOperator} of an application. It translates calls of the admin API, which has all the rules. */
-record OperatorBean(ProtectedMethods methods, BeanFactory beans) implements IdempotentOperator {
+record OperatorBean(RegisteredMethods methods, BeanFactory beans) implements IdempotentOperator {
     private static final int PAGE_SIZE = 100;
     /** Reading is not audited. */
     private static final String READER = "application";
@@ -40,7 +40,7 @@ record OperatorBean(ProtectedMethods methods, BeanFactory beans) implements Idem
         if (!methods.isEnabled()) {
             return List.of();
         }
-        String operation = storedName(methodOf(bizType));
+        String operation = methodOf(bizType).storedName();
         List<Entry> found = matches(read("records/search", Map.of("text", key)), bizType, key);
         // The search index may lack the record, so only the operation's whole list shows that there is none.
         Map<String, Object> query = new HashMap<>(Map.of("operation", operation, "contains", key));
@@ -89,7 +89,7 @@ record OperatorBean(ProtectedMethods methods, BeanFactory beans) implements Idem
             throw translated(e);
         }
         Map<String, String> own = methods.all().stream()
-                .collect(Collectors.toMap(OperatorBean::storedName, ProtectedMethod::name, (first, same) -> first));
+                .collect(Collectors.toMap(IdempotentMethod::storedName, DeclaredMethod::name, (first, same) -> first));
         List<Entry> entries = new ArrayList<>();
         for (Object item : (List<?>) page.get("records")) {
             if (item instanceof Map<?, ?> record && own.containsKey(record.get("operation"))) {
@@ -126,18 +126,13 @@ record OperatorBean(ProtectedMethods methods, BeanFactory beans) implements Idem
                 : new IdempotentException("unavailable", failure.getMessage(), 0, null, failure);
     }
 
-    private ProtectedMethod methodOf(String bizType) {
-        ProtectedMethod method = methods.named(bizType);
+    private IdempotentMethod methodOf(String bizType) {
+        IdempotentMethod method = methods.named(bizType);
         if (method == null) {
             throw new IllegalArgumentException("no @Idempotent method of this application has the bizType '" + bizType
                     + "'; for a step, write <bizType>.<step>");
         }
         return method;
-    }
-
-    static String storedName(ProtectedMethod method) {
-        String service = method.operation().setting("service");
-        return service.isEmpty() ? method.name() : method.name() + "@" + service;
     }
 
     private static Entry entryOf(Map<?, ?> record, String bizType) {

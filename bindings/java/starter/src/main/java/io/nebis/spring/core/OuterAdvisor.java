@@ -11,7 +11,7 @@ import org.springframework.aop.support.annotation.AnnotationMatchingPointcut;
 import org.springframework.core.Ordered;
 
 /** Claims the key before any transaction begins, and answers duplicates. */
-final class OuterAdvisor implements PointcutAdvisor, MethodInterceptor, Ordered {
+final class OuterAdvisor implements PointcutAdvisor, MethodInterceptor, Ordered, AdviceChain.Outer {
     static final Pointcut POINTCUT = new AnnotationMatchingPointcut(null, Idempotent.class, true);
 
     /** After Spring Security's interceptors (100 to 600), so that a replay is authorized like a first call. */

@@ -31,7 +31,7 @@ final class OutsideEffects implements AttemptsBeforeEffect.Attempt {
 
     private enum Start { PENDING, STARTED, RULED_OUT }
 
-    private final ProtectedMethod method;
+    private final IdempotentMethod method;
     private final NativeCall call;
     private final AttemptWrites writes;
     private final SeenEffects seen;
@@ -47,7 +47,7 @@ final class OutsideEffects implements AttemptsBeforeEffect.Attempt {
     private volatile boolean hasCommitted;
     private volatile boolean hasMarkedJournal;
 
-    OutsideEffects(ProtectedMethod method, NativeCall call, AttemptWrites writes, InboundRequest inbound) {
+    OutsideEffects(IdempotentMethod method, NativeCall call, AttemptWrites writes, InboundRequest inbound) {
         request = method.annotation().marksEffectStart() ? inbound.notes() : null;
         this.writes = writes;
         this.method = method;
@@ -73,7 +73,7 @@ final class OutsideEffects implements AttemptsBeforeEffect.Attempt {
             AttemptsBeforeEffect.add(this);
         } else if (isEffectOfCallers()) {
             List<OutsideEffects> attempts = affected(false);
-            start(ofMethod(), hasSteps() ? attempts.subList(1, attempts.size()) : attempts);
+            start(ofMethod(), method.hasSteps() ? attempts.subList(1, attempts.size()) : attempts);
         }
     }
 
@@ -216,7 +216,7 @@ final class OutsideEffects implements AttemptsBeforeEffect.Attempt {
     void markRecord() {
         seen.mark(() -> {
             try {
-                if (!hasSteps()) {
+                if (!method.hasSteps()) {
                     writes.beforeSeenEffect();
                 } else if (method.mayHold() && !hasMarkedJournal) {
                     call.markOwnEffect();
@@ -267,15 +267,11 @@ final class OutsideEffects implements AttemptsBeforeEffect.Attempt {
     }
 
     private boolean isEffectOfCallers() {
-        return method.effects() != DeclaredEffects.DATABASE || hasSteps();
-    }
-
-    private boolean hasSteps() {
-        return !method.steps().isEmpty();
+        return method.effects() != DeclaredEffects.DATABASE || method.hasSteps();
     }
 
     private boolean declaresEffects() {
-        return method.effects() == DeclaredEffects.EXTERNAL && !hasSteps();
+        return method.effects() == DeclaredEffects.EXTERNAL && !method.hasSteps();
     }
 
     private String ofMethod() {

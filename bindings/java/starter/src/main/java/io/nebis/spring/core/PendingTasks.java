@@ -17,9 +17,9 @@ public final class PendingTasks {
     private static final Executor FINISHERS = Workers.create("nebis-tasks", 4, PendingTasks.class.getClassLoader());
 
     private final OutsideEffects outside;
-    private final ProtectedMethod method;
+    private final IdempotentMethod method;
 
-    PendingTasks(OutsideEffects outside, ProtectedMethod method) {
+    PendingTasks(OutsideEffects outside, IdempotentMethod method) {
         this.outside = outside;
         this.method = method;
     }

@@ -7,7 +7,7 @@ import io.nebis.spring.IdempotentStep;
 import io.nebis.spring.checks.StartupChecks;
 import io.nebis.spring.checks.StreamBindings;
 import io.nebis.spring.effects.ConnectionProbe;
-import io.nebis.spring.steps.Step;
+import io.nebis.spring.support.Wrappers;
 import io.nebis.spring.web.ProtectedHandler;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
@@ -24,13 +24,12 @@ import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.MethodClassKey;
-import org.springframework.util.ClassUtils;
 
 /** Registers each method once. It looks up the engine and other beans only when it needs them. */
-final class ProtectedMethods {
+final class ProtectedMethods implements RegisteredMethods {
     private final ConfigurableListableBeanFactory beans;
     private final Map<MethodClassKey, AdvisedMethod> methods = new ConcurrentHashMap<>();
-    private final Map<String, ProtectedMethod> byName = new ConcurrentHashMap<>();
+    private final Map<String, IdempotentMethod> byName = new ConcurrentHashMap<>();
     private final Map<Class<?>, Set<String>> beanNames = new ConcurrentHashMap<>();
     private final StartProblems problems = new StartProblems();
     private final CrashHooks crashHooks;
@@ -54,12 +53,8 @@ final class ProtectedMethods {
         return crashHooks;
     }
 
-    static Class<?> targetClass(Object bean) {
-        return ClassUtils.getUserClass(AopProxyUtils.ultimateTargetClass(bean));
-    }
-
-    /** Without an engine, as with "enabled: false", methods run unprotected. */
-    boolean isEnabled() {
+    @Override
+    public boolean isEnabled() {
         if (enabled == null) {
             enabled = BeanFactoryUtils.beanNamesForTypeIncludingAncestors(beans, NativeEngine.class, true, false)
                     .length > 0;
@@ -71,7 +66,7 @@ final class ProtectedMethods {
         MethodClassKey key = new MethodClassKey(invoked, target.getClass());
         AdvisedMethod method = methods.get(key);
         if (method == null) {
-            Class<?> targetClass = targetClass(target);
+            Class<?> targetClass = Wrappers.targetClass(target);
             Class<?> declaring = invoked.getDeclaringClass();
             // The class behind a repository or an HTTP client is generated or shared, so it cannot name an operation.
             method = Proxy.isProxyClass(targetClass) || !declaring.isAssignableFrom(targetClass)
@@ -94,7 +89,7 @@ final class ProtectedMethods {
     private AdvisedMethod register(Method method, Class<?> targetClass) {
         MethodClassKey key = new MethodClassKey(method, targetClass);
         if (!methods.containsKey(key)) {
-            IdempotentStep step = Step.annotationOf(method);
+            IdempotentStep step = DeclaredMethod.stepOf(method);
             methods.putIfAbsent(key, step == null ? create(method, targetClass, null)
                     : new StepMethod(method, beans.resolveEmbeddedValue(step.value()),
                             request -> create(method, targetClass, request)));
@@ -111,8 +106,8 @@ final class ProtectedMethods {
         beanNames.computeIfAbsent(targetClass, unused -> ConcurrentHashMap.newKeySet()).add(name);
     }
 
-    /** Returns the proxy that protects a method, unless its class has several beans. */
-    Optional<Advised> proxyOf(ProtectedMethod method) {
+    @Override
+    public Optional<Advised> proxyOf(IdempotentMethod method) {
         Set<String> names = beanNames.getOrDefault(method.targetClass(), Set.of());
         Object bean = names.size() == 1 ? beans.getBean(names.iterator().next()) : null;
         return Stream.iterate(bean, Advised.class::isInstance, AopProxyUtils::getSingletonTarget)
@@ -121,13 +116,17 @@ final class ProtectedMethods {
                 .findFirst().filter(proxy -> AopProxyUtils.getSingletonTarget(proxy) != null);
     }
 
-    /** Returns the method of an operation, or null. */
-    ProtectedMethod named(String operation) {
+    @Override
+    public IdempotentMethod named(String operation) {
         return byName.get(operation);
     }
 
-    /** Returns the methods that are registered so far. */
-    List<ProtectedMethod> all() {
+    @Override
+    public List<IdempotentMethod> all() {
+        return registered().stream().map(ProtectedMethod::method).toList();
+    }
+
+    List<ProtectedMethod> registered() {
         return methods.values().stream().distinct().flatMap(method -> method instanceof StepMethod step
                 ? step.registered().stream() : Stream.of((ProtectedMethod) method)).toList();
     }
@@ -147,15 +146,16 @@ final class ProtectedMethods {
         started = true;
     }
 
-    private ProtectedMethod create(Method method, Class<?> targetClass, ProtectedMethod request) {
+    private ProtectedMethod create(Method method, Class<?> targetClass, IdempotentMethod request) {
         if (shared == null) {
             shared = Collaborators.find(beans);
         }
         try {
-            ProtectedMethod created = new ProtectedMethod(method, targetClass, shared, request);
-            checkSharing(created, byName.putIfAbsent(created.name(), created));
+            ProtectedMethod created =
+                    new ProtectedMethod(new DeclaredMethod(method, targetClass, request, shared), shared, crashHooks);
+            checkSharing(created.method(), byName.putIfAbsent(created.method().name(), created.method()));
             if (started) {
-                Declarations.check(List.of(created));
+                Declarations.check(List.of(created.method()));
             }
             return created;
         } catch (IllegalArgumentException | NativeException e) {
@@ -165,14 +165,14 @@ final class ProtectedMethods {
 
     /** A test may start the steps' beans without any request. */
     private void registerSteps() {
-        List<ProtectedMethod> requests = all().stream().filter(method -> !method.steps().isEmpty()).toList();
+        List<IdempotentMethod> requests = all().stream().filter(IdempotentMethod::hasSteps).toList();
         boolean knowsAllRequests = problems.isEmpty() && !requests.isEmpty();
         UndoQuestions questions = new UndoQuestions(requests);
         for (AdvisedMethod method : List.copyOf(methods.values())) {
             if (!(method instanceof StepMethod step)) {
                 continue;
             }
-            List<ProtectedMethod> users = requests.stream().filter(one -> one.steps().contains(step.name())).toList();
+            List<IdempotentMethod> users = requests.stream().filter(one -> one.steps().contains(step.name())).toList();
             users.forEach(request -> problems.check(() -> questions.register(step, request)));
             if (users.isEmpty() && step.registered().isEmpty() && knowsAllRequests) {
                 problems.add(StartupChecks.refusal(step.method(), "no @Idempotent method lists the step '"
@@ -182,12 +182,12 @@ final class ProtectedMethods {
         problems.check(questions::check);
     }
 
-    private static void checkSharing(ProtectedMethod method, ProtectedMethod other) {
+    private static void checkSharing(DeclaredMethod method, DeclaredMethod other) {
         if (other == null || method.annotation().shared() && other.annotation().shared()
                 || method.method().equals(other.method()) && method.targetClass() == other.targetClass()) {
             return;
         }
-        if (method.step().isPresent() || other.step().isPresent()) {
+        if (method.isStep() || other.isStep()) {
             // Several implementations of one interface are one step.
             if (method.annotation().equals(other.annotation())
                     && method.method().getName().equals(other.method().getName())) {

@@ -43,17 +43,17 @@ final class RenamedMethods {
         }
     }
 
-    private final List<ProtectedMethod> methods;
+    private final List<IdempotentMethod> methods;
     private final Collaborators shared;
 
-    private RenamedMethods(List<ProtectedMethod> methods, Collaborators shared) {
+    private RenamedMethods(List<IdempotentMethod> methods, Collaborators shared) {
         this.methods = methods.stream().filter(method -> !method.isStep())
-                .sorted(Comparator.comparing(ProtectedMethod::name)).toList();
+                .sorted(Comparator.comparing(IdempotentMethod::name)).toList();
         this.shared = shared;
     }
 
     /** Call it when all methods are registered. It notes them for the next start. */
-    static void check(List<ProtectedMethod> methods, Collaborators shared) {
+    static void check(List<IdempotentMethod> methods, Collaborators shared) {
         if (!shared.application().isEmpty() || !shared.program().isEmpty()) {
             new RenamedMethods(methods, shared).check();
         }
@@ -70,8 +70,8 @@ final class RenamedMethods {
 
         Map<String, String> notes = new TreeMap<>();
         gone.keySet().forEach(name -> notes.put(name, ""));
-        for (ProtectedMethod method : methods) {
-            String name = OperatorBean.storedName(method);
+        for (IdempotentMethod method : methods) {
+            String name = method.storedName();
             Source source = sourceOf(method);
             if (!known.containsKey(name)) {
                 checkNew(method, gone.values().stream().filter(one -> one.service().equals(source.service()))
@@ -86,7 +86,7 @@ final class RenamedMethods {
         }
     }
 
-    private static void checkNew(ProtectedMethod method, List<String> gone) {
+    private static void checkNew(IdempotentMethod method, List<String> gone) {
         try {
             method.operation().checkRenamed(gone);
         } catch (NativeException e) {
@@ -96,7 +96,7 @@ final class RenamedMethods {
         }
     }
 
-    private Source sourceOf(ProtectedMethod method) {
+    private Source sourceOf(IdempotentMethod method) {
         return new Source(method.name(), method.operation().setting("service"), method.targetClass().getName(),
                 method.method().getName(), method.annotation().bizType().isEmpty(), shared.application(),
                 shared.program());

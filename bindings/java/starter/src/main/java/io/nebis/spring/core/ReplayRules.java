@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
+import io.nebis.spring.core.Invocation.Arrival;
 import io.nebis.jni.Header;
 import io.nebis.jni.NativeException;
 import io.nebis.jni.NativeOperation;
@@ -39,14 +40,6 @@ final class ReplayRules {
     private static final Pattern KEY_HEADER = Pattern.compile("(?i).*idempoten\\w*([-_](key|token|id))?");
     private static final long UNKNOWN_SERIES = 0;
 
-    /**
-     * A request whose key is its content.
-     *
-     * @param series see {@link NativeOperation#noteRequest}; null if it is not asked for
-     * @param unusedKey a header that the client seems to mean as its key, with a digest as the value; or null
-     */
-    record Arrival(long time, Long series, Header unusedKey) { }
-
     private final NativeOperation operation;
     private final boolean reportsLateRepeats;
     /** The method has a window whose repeats are checked. */
@@ -56,13 +49,16 @@ final class ReplayRules {
     private final AtomicBoolean warned = new AtomicBoolean();
     private final AtomicBoolean explained = new AtomicBoolean();
 
-    ReplayRules(NativeOperation operation, OperationPolicy policy, MethodKind kind, boolean hasWaitingCaller) {
-        this.operation = operation;
+    ReplayRules(IdempotentMethod method) {
+        operation = method.operation();
+        OperationPolicy policy = method.policy();
+        boolean hasWaitingCaller = method.kind() != MethodKind.LISTENER
+                && !method.hasAnnotation("org.springframework.context.event.EventListener");
         boolean checksRepeats = hasWaitingCaller && policy.requested("on-finished") == null;
         reportsLateRepeats = checksRepeats && !policy.hasWindow();
         checksWindow = checksRepeats && policy.hasWindow();
         // Without a window, a service's arguments are its business key, and a job may repeat them in any order.
-        boolean orderMatters = policy.hasWindow() || kind == MethodKind.CONTROLLER;
+        boolean orderMatters = policy.hasWindow() || method.kind() == MethodKind.CONTROLLER;
         boolean replays =
                 !"mark".equals(operation.setting("mode")) && "enforce".equals(operation.setting("enforcement"));
         followsSeries = checksRepeats && orderMatters && replays;

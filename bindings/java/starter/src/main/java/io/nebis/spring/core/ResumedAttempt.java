@@ -35,34 +35,38 @@ final class ResumedAttempt extends BackgroundAttempt implements AttemptContext {
     private final Effects effects;
     private volatile boolean started;
 
-    private ResumedAttempt(ProtectedMethod method, NativeCall call, Advised proxy, Object[] arguments) {
-        super(method, call);
+    private ResumedAttempt(RequestBuilder requests, AttemptParts parts, NativeCall call, Advised proxy,
+                           Object[] arguments) {
+        super(requests.method(), call);
+        IdempotentMethod method = requests.method();
         returnsMono = ReturnTypes.returnsMono(method.method());
         target = invocationOf(method, proxy, arguments, this::enter);
         effects = method.contract().watchesWrites() && !returnsMono ? new Effects(method.contract().resolver()) : null;
-        results = new AttemptResults(method, call, Invocation.ofAbandoned(method, target), effects);
+        results = new AttemptResults(parts, call, Invocation.ofAbandoned(requests, target), effects);
     }
 
     /** Waits for the method's result, and ends the call. Returns the method's exception, or null. */
-    static Throwable run(ProtectedMethod method, NativeCall call, Advised proxy, Object[] arguments) {
+    static Throwable run(RequestBuilder requests, AttemptParts parts, NativeCall call, Advised proxy,
+                         Object[] arguments) {
+        IdempotentMethod method = requests.method();
         if (method.effects() != DeclaredEffects.DATABASE) {
-            return new ResumedAttempt(method, call, proxy, arguments).run();
+            return new ResumedAttempt(requests, parts, call, proxy, arguments).run();
         }
         // Its rows commit with its record, which only its plan can do.
         MethodInvocation target = invocationOf(method, proxy, arguments, MethodInvocation::proceed);
         try {
-            new RunningAttempt(method, call, Invocation.ofAbandoned(method, target), null).run();
+            new RunningAttempt(parts, call, Invocation.ofAbandoned(requests, target), null).run();
             return null;
         } catch (Throwable failure) {
             return failure;
         }
     }
 
-    private static MethodInvocation invocationOf(ProtectedMethod method, Advised proxy, Object[] arguments,
+    private static MethodInvocation invocationOf(IdempotentMethod method, Advised proxy, Object[] arguments,
             MethodInterceptor last) {
         ProxyFactory inner = new ProxyFactory();
         inner.addAdvisor(ExposeInvocationInterceptor.ADVISOR);
-        Arrays.stream(proxy.getAdvisors()).dropWhile(advisor -> !(advisor instanceof OuterAdvisor)).skip(1)
+        Arrays.stream(proxy.getAdvisors()).dropWhile(advisor -> !(advisor instanceof AdviceChain.Outer)).skip(1)
                 .filter(advisor -> !(advisor.getAdvice() instanceof AuthorizedMonoAdvice)).forEach(inner::addAdvisor);
         inner.addAdvice(last);
         List<Object> advice = inner.getInterceptorsAndDynamicInterceptionAdvice(method.method(), method.targetClass());

@@ -7,11 +7,9 @@ import io.nebis.jni.NativeCall;
 import io.nebis.jni.Response;
 import io.nebis.jni.Result;
 import io.nebis.spring.OutcomeUnknownException;
-import io.nebis.spring.StepFault;
 import io.nebis.spring.effects.DeclaredEffects;
 import io.nebis.spring.effects.Effects;
 import io.nebis.spring.effects.Writes;
-import io.nebis.spring.method.IdempotentMethod;
 import io.nebis.spring.method.ReturnTypes;
 import io.nebis.spring.rpc.EntryPoint.ReportedFailure;
 import io.nebis.spring.rpc.LateReply;
@@ -46,7 +44,8 @@ final class RunningAttempt implements Execution, AttemptContext {
         static final Cleaner CLEANER = Cleaner.create();
     }
 
-    private final ProtectedMethod method;
+    private final IdempotentMethod method;
+    private final AttemptParts parts;
     private final NativeCall call;
     private final Invocation invocation;
     private final AttemptResults results;
@@ -67,20 +66,16 @@ final class RunningAttempt implements Execution, AttemptContext {
     private volatile boolean detached;
     private Object attachment;
 
-    RunningAttempt(ProtectedMethod method, NativeCall call, Invocation invocation, MethodInvocation inner) {
-        this.method = method;
+    RunningAttempt(AttemptParts parts, NativeCall call, Invocation invocation, MethodInvocation inner) {
+        this.parts = parts;
         this.call = call;
         this.invocation = invocation;
         this.inner = inner;
+        method = invocation.owner();
         effects = method.contract().watchesWrites() ? new Effects(method.contract().resolver()) : null;
-        results = new AttemptResults(method, call, invocation, effects);
-        method.secondCalls().started(invocation);
+        results = new AttemptResults(parts, call, invocation, effects);
+        parts.secondCalls().started(invocation);
         exchange = inner == null && method.stored().storesResponses() ? invocation.exchange() : null;
-    }
-
-    /** Returns whether this thread is inside a protected method. */
-    static boolean isActive() {
-        return CurrentAttempt.get() != null;
     }
 
     /** Notes that an exception leaves a protected method, for the protected method that called it. */
@@ -106,7 +101,7 @@ final class RunningAttempt implements Execution, AttemptContext {
             if (inner == null) {
                 invocation.target().setUserAttribute(ATTRIBUTE, this);
             }
-            value = method.plan().run(this);
+            value = parts.plan().run(this);
             failure = value instanceof ReportedFailure reported ? reported.cause() : null;
         } catch (Throwable t) {
             failure = t;
@@ -122,9 +117,9 @@ final class RunningAttempt implements Execution, AttemptContext {
         }
         try (call) {
             if (isOwnResult(failure)) {
-                return withEarlyResponse(value, method.answers().reportIfNotRecorded(call, invocation));
+                return withEarlyResponse(value, parts.answers().reportIfNotRecorded(call, invocation));
             }
-            return method.asReturned(method.answers().deliver(call, invocation, failure));
+            return method.asReturned(parts.answers().deliver(call, invocation, failure));
         }
     }
 
@@ -141,14 +136,14 @@ final class RunningAttempt implements Execution, AttemptContext {
             invocation.awaitsAdvice(false);
         } catch (Exception failure) {
             // Seata rolls its transaction back for any exception.
-            if (method.beginsGlobalTransaction() || method.entryPoint().replyDespite(copy, failure) == null) {
+            if (parts.plan().beginsGlobalTransaction() || method.entryPoint().replyDespite(copy, failure) == null) {
                 throw failure;
             }
             results.threw(null);
         }
         Object reply = method.entryPoint().replyOf(copy, value, () -> effects().ifPresent(Effects::lostSight));
         // A crash test follows only the request's thread.
-        return reply instanceof LateReply late && method.crashHooks() != null ? late.await() : reply;
+        return reply instanceof LateReply late && parts.crashHooks() != null ? late.await() : reply;
     }
 
     @Override
@@ -203,7 +198,7 @@ final class RunningAttempt implements Execution, AttemptContext {
     /** A record that commits with the method's transaction cannot wait for Spring to render the response. */
     private Result success(Object value) {
         if (exchange == null || method.returnsFuture()
-                || method.advice(invocation).mayChangeValue() && !method.stored().writesOwnResponse()) {
+                || parts.answers().advice(invocation).mayChangeValue() && !method.stored().writesOwnResponse()) {
             return results.success(value);
         }
         Function<Response, Result> rendered = results.beforeRendering(value, exchange);
@@ -218,7 +213,7 @@ final class RunningAttempt implements Execution, AttemptContext {
             return isRetryable(reported.cause()) ? failure(reported.cause()) : committedFailure(reported.cause());
         }
         if (value instanceof LateReply) {
-            method.warnings().repliesLate();
+            parts.warnings().repliesLate();
             return evident(Circumstance.UNEXAMINED_VALUE, Result.doneNotStored());
         }
         return giveUpUnlessStarted() ? results.notStarted(value, null) : results.ofValue(value, success(value));
@@ -331,9 +326,9 @@ final class RunningAttempt implements Execution, AttemptContext {
                     return;
                 }
                 call.finish(decide(result.after(transaction)).result());
-                answered.complete(isOwnResult(failure) ? value : method.answers().deliver(call, invocation, failure));
+                answered.complete(isOwnResult(failure) ? value : parts.answers().deliver(call, invocation, failure));
             } catch (Throwable t) {
-                method.answers().protectStatus(t, invocation);
+                parts.answers().protectStatus(t, invocation);
                 answered.completeExceptionally(t);
             } finally {
                 if (result != NOT_RENDERED) {
@@ -391,11 +386,6 @@ final class RunningAttempt implements Execution, AttemptContext {
     }
 
     @Override
-    public ProtectedMethod protectedMethod() {
-        return method;
-    }
-
-    @Override
     public AttemptResults results() {
         return results;
     }
@@ -422,7 +412,7 @@ final class RunningAttempt implements Execution, AttemptContext {
         if (!start()) {
             // An interceptor has answered the caller and runs the method later, so the key is claimed again.
             released.join();
-            return method.run(invocation, target);
+            return parts.lateStart().run(invocation, target);
         }
         caller = EffectScope.current();
         Runnable leave = occupyThread();
@@ -431,11 +421,13 @@ final class RunningAttempt implements Execution, AttemptContext {
             invocation.refuseIfExpired(call);
             results.starting();
             invocation.awaitsAdvice(true);
-            CrashHooks hooks = method.crashHooks();
+            CrashHooks hooks = parts.crashHooks();
             MethodInvocation replying = method.entryPoint().returningReply(target);
-            Object value = method.plan().runInside(this, hooks == null ? replying : hooks.aroundMethod(replying));
-            Optional.ofNullable(invocation.stepCall()).ifPresent(StepCall::checkEntities);
-            method.reach(StepFault.IN);
+            Object value = parts.plan().runInside(this, hooks == null ? replying : hooks.aroundMethod(replying));
+            if (invocation.stepCall() != null) {
+                invocation.stepCall().checkEntities();
+                invocation.stepCall().hasWorked();
+            }
             Class<?> type = method.method().getReturnType();
             // Other advice expects a value of the method's own type.
             boolean isReply = value instanceof LateReply || value instanceof ReportedFailure || type == void.class;
@@ -457,7 +449,7 @@ final class RunningAttempt implements Execution, AttemptContext {
         try (call) {
             call.finish(decide(results.ofValue(returned, afterRendering.apply(sent)).after(transaction)).result());
             if (sent != null && sent.body() != null) {
-                method.answers().inPlaceOf(sent, call, results.isAccepted(call.answer(), null))
+                parts.answers().inPlaceOf(sent, call, results.isAccepted(call.answer(), null))
                         .ifPresent(exchange::respondWith);
             }
         }
@@ -475,7 +467,7 @@ final class RunningAttempt implements Execution, AttemptContext {
     private boolean isOwnResult(Throwable failure) throws Throwable {
         Answer answer = call.answer();
         if (answer == null && failure == null) {
-            throw new IllegalStateException(method.plan().getClass().getName() + " did not end its call");
+            throw new IllegalStateException(parts.plan().getClass().getName() + " did not end its call");
         }
         if (answer != null && !results.isAccepted(answer, failure) && !(failure instanceof Error)) {
             return false;

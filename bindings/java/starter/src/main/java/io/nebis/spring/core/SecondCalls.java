@@ -35,9 +35,9 @@ final class SecondCalls {
      */
     private record First(Object token, RetryRounds rounds, NativeCall returned) { }
 
-    private final ProtectedMethod method;
+    private final IdempotentMethod method;
 
-    SecondCalls(ProtectedMethod method) {
+    SecondCalls(IdempotentMethod method) {
         this.method = method;
     }
 
@@ -105,7 +105,7 @@ final class SecondCalls {
         }
         Map<Object, Object> ofMessage = Delivery.currentNotes();
         // The messages that an HTTP request passes to a method each have their own key.
-        if (ofMessage != null || method.requests().readsMessages()) {
+        if (ofMessage != null || method.key().headers().readsMessages()) {
             return ofMessage;
         }
         boolean hasSubmittersKey = invocation.request() == InboundRequest.NONE && invocation.built().keyIsHeader();

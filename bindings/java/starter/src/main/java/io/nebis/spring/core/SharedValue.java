@@ -19,15 +19,17 @@ import java.util.concurrent.CompletionStage;
 final class SharedValue {
     private static final int FIRST_NON_SUCCESS = 300;
 
-    private final ProtectedMethod method;
+    private final IdempotentMethod method;
     private final Invocation invocation;
+    private final AdviceChain advice;
     /** Null unless it takes the place of what the advice returns. */
     private volatile Result own;
     private volatile boolean isChanged;
 
-    SharedValue(ProtectedMethod method, Invocation invocation) {
-        this.method = method;
+    SharedValue(Invocation invocation, AdviceChain advice) {
         this.invocation = invocation;
+        this.advice = advice;
+        method = invocation.owner();
     }
 
     /** Takes what the method has returned, and returns what its advice gets. */
@@ -75,7 +77,7 @@ final class SharedValue {
             return kept;
         }
         // The advice that a replay skips may be the one that masks.
-        return !areStored || method.advice(invocation).skipsReader() ? Result.doneNotStored()
+        return !areStored || advice.skipsReader() ? Result.doneNotStored()
                 : Result.done(ValueCodec.asUnadvised(kept.response()));
     }
 
@@ -92,7 +94,7 @@ final class SharedValue {
     }
 
     private boolean isNeeded() {
-        return method.stored().isShared() && !"atomic".equals(method.mode()) && method.advice(invocation).seesResult();
+        return method.stored().isShared() && !"atomic".equals(method.mode()) && advice.seesResult();
     }
 
     private static boolean areEqual(Response one, Response other) {

@@ -6,6 +6,7 @@ import io.nebis.spring.checks.StartupChecks;
 import io.nebis.spring.effects.Effects;
 import io.nebis.spring.method.ReturnTypes;
 import io.nebis.spring.steps.StepCall;
+import io.nebis.spring.steps.StepRequest;
 import io.nebis.spring.support.CurrentAttempt;
 import io.nebis.spring.support.EffectScope;
 import java.lang.reflect.Method;
@@ -19,11 +20,11 @@ import org.aopalliance.intercept.MethodInvocation;
 final class StepMethod implements AdvisedMethod {
     private final Method method;
     private final String name;
-    private final Function<ProtectedMethod, ProtectedMethod> register;
+    private final Function<IdempotentMethod, ProtectedMethod> register;
     private final Map<String, ProtectedMethod> byRequest = new ConcurrentHashMap<>();
 
     /** {@code register} takes the request's method, and returns this step of it. */
-    StepMethod(Method method, String name, Function<ProtectedMethod, ProtectedMethod> register) {
+    StepMethod(Method method, String name, Function<IdempotentMethod, ProtectedMethod> register) {
         this.method = method;
         this.name = name;
         this.register = register;
@@ -42,7 +43,7 @@ final class StepMethod implements AdvisedMethod {
     }
 
     /** It holds no lock, because registering creates beans. */
-    ProtectedMethod of(ProtectedMethod request) {
+    ProtectedMethod of(IdempotentMethod request) {
         if (!byRequest.containsKey(request.name())) {
             byRequest.putIfAbsent(request.name(), register.apply(request));
         }
@@ -70,7 +71,7 @@ final class StepMethod implements AdvisedMethod {
         StepCall call = invocation.stepCall();
         try {
             call.starting();
-            Object value = invocation.owner().run(invocation, null);
+            Object value = of(call.caller().method()).run(invocation, null);
             call.returned();
             return value;
         } catch (Throwable failure) {
@@ -83,17 +84,17 @@ final class StepMethod implements AdvisedMethod {
 
     /** Checks the call against the attempt that makes it, which may be null. */
     Invocation begin(MethodInvocation target, Object attempt) {
-        if (!(attempt instanceof StepCaller caller) || caller.protectedMethod().steps().isEmpty()) {
+        if (!(attempt instanceof StepRequest caller) || !caller.method().hasSteps()) {
             throw misuse("was called outside its request. Call it directly from an @Idempotent method that lists it in "
                     + "steps, on that method's thread or through IdempotentContext.stepExecutor(). The steps of a "
                     + "Mono return a Mono");
         }
-        ProtectedMethod request = caller.protectedMethod();
+        IdempotentMethod request = caller.method();
         if (!request.steps().contains(name)) {
             throw misuse("is not among the steps of '" + request.name() + "'; add it to them");
         }
         caller.calledSteps().transaction().beforeStep(name);
-        return Invocation.ofStep(of(request), target, caller);
+        return of(request).invocationOfStep(target, caller);
     }
 
     private IdempotentException misuse(String what) {

@@ -2,7 +2,6 @@
 package io.nebis.spring.core;
 
 import io.nebis.spring.checks.StartupChecks;
-import io.nebis.spring.steps.Step;
 import java.lang.reflect.Method;
 import java.util.Arrays;
 import java.util.List;
@@ -20,30 +19,30 @@ final class StepNames {
     private final Set<String> registered;
     private Set<String> declared;
 
-    private StepNames(List<ProtectedMethod> methods, ConfigurableListableBeanFactory beans) {
+    private StepNames(List<IdempotentMethod> methods, ConfigurableListableBeanFactory beans) {
         this.beans = beans;
-        registered = namesOf(methods.stream().map(ProtectedMethod::method));
+        registered = namesOf(methods.stream().map(IdempotentMethod::method));
     }
 
-    static void check(List<ProtectedMethod> methods, ConfigurableListableBeanFactory beans) {
+    static void check(List<IdempotentMethod> methods, ConfigurableListableBeanFactory beans) {
         StepNames names = new StepNames(methods, beans);
-        for (ProtectedMethod method : methods) {
+        for (IdempotentMethod method : methods) {
             method.steps().forEach(name -> names.checkListed(method, name));
             if (method.isStep()) {
-                Arrays.stream(Step.annotationOf(method.method()).undoes()).map(beans::resolveEmbeddedValue)
+                Arrays.stream(DeclaredMethod.stepOf(method.method()).undoes()).map(beans::resolveEmbeddedValue)
                         .forEach(name -> names.checkUndone(method, name));
             }
         }
     }
 
-    private void checkListed(ProtectedMethod request, String name) {
+    private void checkListed(IdempotentMethod request, String name) {
         if (!hasMethod(name)) {
             throw StartupChecks.refusal(request.method(), "it lists the step '" + name + "', but no bean has a method "
                     + "with @IdempotentStep(\"" + name + "\"); annotate that method, or remove the name", null);
         }
     }
 
-    private void checkUndone(ProtectedMethod step, String name) {
+    private void checkUndone(IdempotentMethod step, String name) {
         if (!hasMethod(name)) {
             throw StartupChecks.refusal(step.method(), "it undoes '" + name + "', but there is no such step; use the "
                     + "name in that step's @IdempotentStep", null);
@@ -64,7 +63,7 @@ final class StepNames {
     }
 
     private Set<String> namesOf(Stream<Method> methods) {
-        return methods.map(Step::annotationOf).filter(Objects::nonNull)
+        return methods.map(DeclaredMethod::stepOf).filter(Objects::nonNull)
                 .map(step -> beans.resolveEmbeddedValue(step.value())).collect(Collectors.toSet());
     }
 

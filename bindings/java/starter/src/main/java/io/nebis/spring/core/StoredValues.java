@@ -8,7 +8,6 @@ import io.nebis.spring.checks.SecretMembers;
 import io.nebis.spring.checks.StartupChecks;
 import io.nebis.spring.json.FieldJson;
 import io.nebis.spring.json.FilledFields;
-import io.nebis.spring.json.ValueJson;
 import io.nebis.spring.key.Parameters;
 import io.nebis.spring.method.FilledArguments;
 import io.nebis.spring.method.MethodKind;
@@ -52,29 +51,29 @@ final class StoredValues {
     private final AtomicBoolean warned = new AtomicBoolean();
     private volatile boolean readBack;
 
-    StoredValues(ProtectedMethod owner, ValueJson json) {
+    StoredValues(DeclaredMethod owner, NativeOperation operation, Collaborators shared) {
         method = owner.method();
         targetClass = owner.targetClass();
-        NativeOperation operation = owner.operation();
+        String mode = operation.setting("mode");
         boolean controller = owner.kind() == MethodKind.CONTROLLER;
-        storesValues = !"mark".equals(owner.mode()) && !"0".equals(operation.setting("max-response-bytes"));
-        storesResponses = storesValues && controller && owner.requests().seesHttp()
+        storesValues = !"mark".equals(mode) && !"0".equals(operation.setting("max-response-bytes"));
+        storesResponses = storesValues && controller && shared.seesHttp()
                 && CHECKS_OF_VALUES.stream().noneMatch(owner::hasAnnotation);
         needsExactReplay = owner.isStep();
         maxResponseBytes = Math.max(bytes(operation, "max-response-bytes"), bytes(operation, "max-spilled-bytes"));
-        maxCapturedBytes = owner.needsAcceptance() ? Integer.MAX_VALUE : maxResponseBytes;
-        if (storesValues && !(storesResponses && "execute".equals(owner.mode()))) {
+        maxCapturedBytes = owner.hasSteps() ? Integer.MAX_VALUE : maxResponseBytes;
+        if (storesValues && !(storesResponses && "execute".equals(mode))) {
             StartupChecks.checkStorable(method, targetClass);
         }
         if (storesValues && owner.isStep()) {
             SecretMembers.checkStep(method, targetClass, operation);
         }
-        codec = new ValueCodec(method, targetClass, json, maxResponseBytes);
-        fields = json.fields();
+        codec = new ValueCodec(method, targetClass, shared.valueJson(), maxResponseBytes);
+        fields = shared.valueJson().fields();
         watchesArguments = storesValues && !owner.isStep() && owner.kind() != MethodKind.LISTENER;
         mayRenderView = controller && !HttpValues.isEntity(codec.valueClass())
                 && !owner.hasAnnotation("org.springframework.web.bind.annotation.ResponseBody");
-        Parameters parameters = new Parameters(method);
+        Parameters parameters = owner.key().parameters();
         hashed = parameters.hashed();
         writesOwnResponse = controller && codec.isVoid() && parameters.has(OWN_RESPONSES);
         isShared = watchesArguments && !codec.isVoid() && method.getReturnType() != void.class

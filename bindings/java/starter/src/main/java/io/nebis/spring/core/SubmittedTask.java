@@ -31,7 +31,7 @@ final class SubmittedTask implements EffectScope.Task, ExecutorHook.Droppable {
     private SubmittedTask(AttemptContext attempt, Runnable work) {
         this.attempt = attempt;
         this.work = work;
-        EffectsContract contract = attempt.protectedMethod().contract();
+        EffectsContract contract = attempt.method().contract();
         effects = contract.watchesWrites() && !isExempt ? new Effects(contract.resolver()) : null;
         waiting = isExempt ? List.of()
                 : submitter().affected(true).stream().filter(one -> one.dependsOnTask(effects != null)).toList();
@@ -122,7 +122,7 @@ final class SubmittedTask implements EffectScope.Task, ExecutorHook.Droppable {
             work.run();
             return;
         }
-        if (!attempt.protectedMethod().steps().isEmpty()) {
+        if (attempt.method().hasSteps()) {
             effects.leaveOutSteps();
         }
         effects.guardWrites(this::beforeWrite);

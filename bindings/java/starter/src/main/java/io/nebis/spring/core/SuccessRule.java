@@ -12,6 +12,7 @@ import io.nebis.spring.method.KotlinResults;
 import io.nebis.spring.method.MethodKind;
 import io.nebis.spring.method.ValueCodec;
 import io.nebis.spring.rules.Facts.Exit;
+import io.nebis.spring.web.ControllerExchange;
 import io.nebis.spring.web.HttpValues;
 import java.util.Arrays;
 import java.util.Optional;
@@ -19,6 +20,7 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.aopalliance.intercept.MethodInvocation;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.core.ResolvableType;
 import org.springframework.validation.Errors;
@@ -28,6 +30,7 @@ final class SuccessRule {
     private static final Set<String> NO_VALUE = Set.of("void", "java.lang.Void", "kotlin.Unit");
     private static final Pattern READS_MEMBER = Pattern.compile("#result\\s*(\\??\\.|\\[)");
 
+    private final DeclaredMethod method;
     private final ResolvableType type;
     /** The method has effects = "database" and is no step. The rules of other methods do not ask for successes. */
     private final boolean applies;
@@ -40,7 +43,9 @@ final class SuccessRule {
     /** For a step without its own expression: a likely one, if its values can report a failure. */
     private final String envelopeExpression;
 
-    SuccessRule(ProtectedMethod method, OperationPolicy policy, ConfigurableBeanFactory beans) {
+    SuccessRule(DeclaredMethod method, ConfigurableBeanFactory beans) {
+        this.method = method;
+        OperationPolicy policy = method.policy();
         type = ResolvableType.forType(ValueCodec.valueType(method.method(), method.targetClass()));
         applies = policy.effects() == DeclaredEffects.DATABASE && !method.isStep();
         boolean isOwn = policy.isOwn(FailureExpression.SETTING);
@@ -71,7 +76,7 @@ final class SuccessRule {
         // A provider that calls a webhook takes a text such as "fail" for the request to send it again.
         boolean mayAnswerWebhook = method.kind() == MethodKind.CONTROLLER
                 && FailureExpression.bodyOf(type).toClass() == String.class
-                && method.requests().declarations().ruleOnArguments().isPresent();
+                && method.key().ruleOnArguments().isPresent();
         boolean mayHideEnvelope = misfit != null && parsed.fit().problem() == null;
         needsExpression = applies && !hasSetting && !returnsNothing() && !isAcknowledgment
                 && (FailureExpression.isEnvelope(type) || mayHideEnvelope || mayAnswerWebhook);
@@ -106,8 +111,8 @@ final class SuccessRule {
     }
 
     /** Judges a value before it is rendered. Only its response can still make it a failure. */
-    boolean maySucceed(Object value, Invocation invocation) {
-        return applies && !isFailure(value, invocation);
+    boolean maySucceed(Object value, MethodInvocation call, ControllerExchange exchange) {
+        return applies && !isFailure(value, call, exchange);
     }
 
     /** Throws for a step's value that may be a success or a failure, so that its effect may or may not stand. */
@@ -119,18 +124,18 @@ final class SuccessRule {
     }
 
     /** {@code stored} is the rendered response or the encoded value. */
-    Exit exitOf(Object value, Response stored, Invocation invocation) {
+    Exit exitOf(Object value, Response stored, MethodInvocation call, ControllerExchange exchange) {
         if (stored.status() >= 400) {
             return stored.status() == 429 || stored.status() == 503 ? Exit.RETRY_STATUS : Exit.ERROR_STATUS;
         }
-        return isFailure(value, invocation) ? Exit.FAILURE_VALUE : applies ? Exit.SUCCESS : Exit.OTHER_VALUE;
+        return isFailure(value, call, exchange) ? Exit.FAILURE_VALUE : applies ? Exit.SUCCESS : Exit.OTHER_VALUE;
     }
 
-    private boolean isFailure(Object value, Invocation invocation) {
+    private boolean isFailure(Object value, MethodInvocation call, ControllerExchange exchange) {
         // A failure is repeated only if it had no effect, but a step's failure says that its effect does not stand.
-        return expression != null && expression.isFailure(value, invocation.stepCall() == null)
-                || isFailureForEveryone(value, invocation)
-                || applies && invocation.isUnanswered() && invocation.owner().steps().isEmpty();
+        return expression != null && expression.isFailure(value, !method.isStep())
+                || isFailureForEveryone(value, call, exchange)
+                || applies && method.entryPoint().isUnanswered(call) && !method.hasSteps();
     }
 
     /** An expression that reads no member, such as {@code #result == null}, fits every type and shows no envelope. */
@@ -157,15 +162,14 @@ final class SuccessRule {
         return NO_VALUE.contains(FailureExpression.bodyOf(type).toClass().getName());
     }
 
-    private static boolean isFailureForEveryone(Object value, Invocation invocation) {
-        return statusBeforeRendering(value, invocation) >= 400 || ListenerResults.asksForRedelivery(value)
+    private static boolean isFailureForEveryone(Object value, MethodInvocation call, ControllerExchange exchange) {
+        return statusBeforeRendering(value, exchange) >= 400 || ListenerResults.asksForRedelivery(value)
                 || KotlinResults.failureOf(value) != null
-                || Arrays.stream(invocation.arguments())
-                        .anyMatch(one -> one instanceof Errors form && form.hasErrors());
+                || Arrays.stream(call.getArguments()).anyMatch(one -> one instanceof Errors form && form.hasErrors());
     }
 
-    private static int statusBeforeRendering(Object value, Invocation invocation) {
+    private static int statusBeforeRendering(Object value, ControllerExchange exchange) {
         int own = HttpValues.statusOfValue(value);
-        return own != 0 || invocation.exchange() == null ? own : invocation.exchange().status();
+        return own != 0 || exchange == null ? own : exchange.status();
     }
 }

@@ -10,17 +10,12 @@ import java.util.List;
 record TestRecords(ProtectedMethods methods) implements IdempotentRecords {
     @Override
     public void clear() {
-        for (ProtectedMethod method : methods.all()) {
-            method.operation().clearRecords();
-            method.visitors().clearRecords();
-            method.answers().replays().reset();
-            method.step().ifPresent(step -> step.failNext(null));
-        }
+        methods.registered().forEach(ProtectedMethod::clearRecords);
     }
 
     @Override
     public void failStep(String name, StepFault fault) {
-        List<Step> steps = methods.all().stream().filter(method -> method.name().equals(name))
+        List<Step> steps = methods.registered().stream().filter(method -> method.method().name().equals(name))
                 .flatMap(method -> method.step().stream()).toList();
         if (steps.isEmpty()) {
             throw new IllegalArgumentException("there is no step '" + name + "'; write <bizType>.<step>");
@@ -30,6 +25,6 @@ record TestRecords(ProtectedMethods methods) implements IdempotentRecords {
 
     @Override
     public long replays() {
-        return methods.all().stream().mapToLong(method -> method.answers().replays().sum()).sum();
+        return methods.registered().stream().mapToLong(ProtectedMethod::replays).sum();
     }
 }

@@ -17,6 +17,10 @@ public interface TransactionPlan {
         return List.of();
     }
 
+    default boolean beginsGlobalTransaction() {
+        return settings().contains("own-transaction=true");
+    }
+
     /** Is called once with the registered operation, whose effective settings may differ from those asked for. */
     default void registered(NativeOperation operation) { }
 

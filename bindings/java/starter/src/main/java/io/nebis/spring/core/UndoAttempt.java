@@ -16,7 +16,7 @@ final class UndoAttempt extends BackgroundAttempt {
     private final CalledSteps steps = new CalledSteps();
     private boolean begun;
 
-    UndoAttempt(ProtectedMethod method, NativeCall call) {
+    UndoAttempt(IdempotentMethod method, NativeCall call) {
         super(method, call);
     }
 
@@ -37,7 +37,7 @@ final class UndoAttempt extends BackgroundAttempt {
     void endRequest() {
         beforeStep();
         RejectedException refusal = new RejectedException("The request was not finished, and has been cancelled.");
-        call().finish(new Result(Certainty.REJECTED, protectedMethod().exceptions().encode(refusal), false,
+        call().finish(new Result(Certainty.REJECTED, method().exceptions().encode(refusal), false,
                 FailureClassifier.typeNames(refusal)));
     }
 

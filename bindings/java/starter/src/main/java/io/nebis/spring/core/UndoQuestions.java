@@ -10,16 +10,16 @@ import java.util.TreeSet;
 
 /** Collects what the engine asks about the undo steps of all requests, so that one refused start shows everything. */
 final class UndoQuestions {
-    private final List<ProtectedMethod> requests;
+    private final List<IdempotentMethod> requests;
     private final SortedSet<String> questions = new TreeSet<>();
     private final Set<String> sharedSteps = new TreeSet<>();
 
-    UndoQuestions(List<ProtectedMethod> requests) {
+    UndoQuestions(List<IdempotentMethod> requests) {
         this.requests = requests;
     }
 
     /** The engine asks when it has a request's last step, which need not be the one to edit. */
-    void register(StepMethod step, ProtectedMethod request) {
+    void register(StepMethod step, IdempotentMethod request) {
         try {
             step.of(request);
         } catch (IdempotentException refusal) {
@@ -41,7 +41,7 @@ final class UndoQuestions {
 
     private void noteSharing(String step) {
         List<String> users = requests.stream().filter(request -> request.steps().contains(step))
-                .map(ProtectedMethod::name).distinct().sorted().toList();
+                .map(IdempotentMethod::name).distinct().sorted().toList();
         if (users.size() > 1) {
             sharedSteps.add("\n`stays` on '" + step + "' would apply to all of these requests: "
                     + String.join(", ", users) + ". If one of them must not keep the rows, give it a step of its own.");

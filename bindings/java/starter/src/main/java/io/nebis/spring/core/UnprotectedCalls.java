@@ -14,8 +14,8 @@ import io.nebis.spring.key.HeaderReader;
 import io.nebis.spring.key.KeyParts;
 import io.nebis.spring.key.Parameters;
 import io.nebis.spring.method.ReturnTypes;
-import io.nebis.spring.steps.Step;
 import io.nebis.spring.support.CurrentAttempt;
+import io.nebis.spring.support.Wrappers;
 import java.lang.reflect.Method;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
@@ -88,7 +88,7 @@ final class UnprotectedCalls implements MethodInterceptor {
 
     @Override
     public Object invoke(MethodInvocation call) throws Throwable {
-        Method method = AopUtils.getMostSpecificMethod(call.getMethod(), ProtectedMethods.targetClass(call.getThis()));
+        Method method = AopUtils.getMostSpecificMethod(call.getMethod(), Wrappers.targetClass(call.getThis()));
         if (!byMethod.containsKey(method)) {
             byMethod.putIfAbsent(method, contexts(method)); // it holds no lock, because it may create beans
         }
@@ -108,7 +108,7 @@ final class UnprotectedCalls implements MethodInterceptor {
 
     /** For each call, the result turns the caller's context, which may be null, into the method's own. */
     private Function<MethodInvocation, UnaryOperator<Object>> contexts(Method method) {
-        IdempotentStep step = Step.annotationOf(method);
+        IdempotentStep step = DeclaredMethod.stepOf(method);
         if (step == null) {
             Idempotent request = AnnotatedElementUtils.findMergedAnnotation(method, Idempotent.class);
             boolean hasSteps = request != null && request.steps().length > 0;

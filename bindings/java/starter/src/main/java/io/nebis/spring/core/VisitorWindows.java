@@ -21,8 +21,8 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.springframework.util.function.SingletonSupplier;
@@ -49,11 +49,15 @@ final class VisitorWindows {
 
     private final NativeOperation operation;
     private final boolean enabled;
+    /** Gets the request's call and the record of its session. */
+    private final BiConsumer<NativeCall, NativeCall> onClaim;
     /** It is registered for the first anonymous request with a session. */
     private final SingletonSupplier<NativeOperation> sessions;
 
-    VisitorWindows(NativeOperation operation, OperationPolicy policy, NativeEngine engine) {
-        this.operation = operation;
+    VisitorWindows(IdempotentMethod method, NativeEngine engine, BiConsumer<NativeCall, NativeCall> onClaim) {
+        this.onClaim = onClaim;
+        operation = method.operation();
+        OperationPolicy policy = method.policy();
         // This setting takes the same content from another address for a retry.
         boolean ignoresAddress = Objects.toString(policy.inGeneral("http.unbound-names"), "").toLowerCase(Locale.ROOT)
                 .contains("x-forwarded-for");
@@ -120,8 +124,7 @@ final class VisitorWindows {
         return record.claimed().thenRun(() -> {
             Answer answer = record.call().answer();
             if (answer == null) {
-                Optional.ofNullable(invocation.owner().crashHooks())
-                        .ifPresent(hooks -> hooks.claimedAlso(call, record.call()));
+                onClaim.accept(call, record.call());
                 call.closed().thenAccept(own -> finish(record, own));
                 return;
             }

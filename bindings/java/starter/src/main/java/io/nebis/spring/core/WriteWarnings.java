@@ -4,7 +4,6 @@ package io.nebis.spring.core;
 import io.nebis.spring.effects.Progress;
 import io.nebis.spring.effects.WriteWatch;
 import io.nebis.spring.effects.Writes;
-import io.nebis.spring.method.IdempotentMethod;
 import io.nebis.spring.rules.Decision;
 import io.nebis.spring.rules.Decision.Action;
 import io.nebis.spring.rules.Decision.Reason;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.jdbc;
 
+import io.nebis.spring.core.DeclaredMethod;
 import io.nebis.spring.effects.Completion;
-import io.nebis.spring.method.IdempotentMethod;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
@@ -30,7 +30,7 @@ final class CompletingMethod implements Completion.Declaration, MethodIntercepto
     }
 
     /** Finds the named method, and advises its beans. Throws an IllegalArgumentException if that cannot be done. */
-    static CompletingMethod install(IdempotentMethod method, ListableBeanFactory beans) {
+    static CompletingMethod install(DeclaredMethod method, ListableBeanFactory beans) {
         String name = method.annotation().commitsIn();
         CompletingMethod advice = new CompletingMethod(method.name(),
                 (beans instanceof ConfigurableBeanFactory factory ? factory.resolveEmbeddedValue(name) : name).strip());

@@ -2,7 +2,7 @@
 package io.nebis.spring.jdbc;
 
 import io.nebis.spring.boot.Pools;
-import io.nebis.spring.method.IdempotentMethod;
+import io.nebis.spring.core.DeclaredMethod;
 import io.nebis.spring.support.Wrappers;
 import java.lang.reflect.Method;
 import java.util.List;
@@ -34,7 +34,7 @@ record DeclaredTransaction(TransactionAttribute attribute, DataSource dataSource
     private static final String INTERCEPTOR = "transactionInterceptor";
 
     /** Returns null if the method is not transactional. */
-    static DeclaredTransaction of(IdempotentMethod method, BeanFactory beans) {
+    static DeclaredTransaction of(DeclaredMethod method, BeanFactory beans) {
         return of(method.method(), method.targetClass(), beans);
     }
 

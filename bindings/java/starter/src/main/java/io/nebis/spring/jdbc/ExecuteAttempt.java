@@ -169,7 +169,7 @@ final class ExecuteAttempt {
             execution.effects().ifPresent(Effects::resolveDoubts);
         }
         boolean mayHaveOpenWrites = execution.effects().map(Effects::hasOpenWrites).orElse(true);
-        boolean hasSteps = execution.method().needsAcceptance();
+        boolean hasSteps = execution.method().hasSteps();
         if (!AttemptRules.waitsForCaller(mayHaveOpenWrites, succeedsWithoutWrites, hasSteps)) {
             watch = null;
             if (execution.effects().filter(Effects::hasOpenWrites).isPresent()) {

@@ -7,13 +7,14 @@ import io.nebis.spring.IdempotentException;
 import io.nebis.spring.boot.NebisSettings;
 import io.nebis.spring.boot.Pools;
 import io.nebis.spring.checks.ReachableCalls;
+import io.nebis.spring.core.DeclaredMethod;
+import io.nebis.spring.core.IdempotentMethod;
 import io.nebis.spring.core.TransactionPlan;
 import io.nebis.spring.core.TransactionStrategy;
 import io.nebis.spring.effects.DeclaredEffects;
 import io.nebis.spring.effects.WriteMark;
 import io.nebis.spring.jdbc.ExecutePlan.Marking;
 import io.nebis.spring.json.Supertypes;
-import io.nebis.spring.method.IdempotentMethod;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
@@ -43,7 +44,7 @@ final class LocalTransactionStrategy implements TransactionStrategy {
     }
 
     @Override
-    public TransactionPlan plan(IdempotentMethod method) {
+    public TransactionPlan plan(DeclaredMethod method) {
         DeclaredTransaction transaction = DeclaredTransaction.of(method, beans);
         String mode = method.requestedSetting("mode");
         boolean hasStepsInTransaction = StepsInTransaction.isWanted(method, transaction);
@@ -102,7 +103,7 @@ final class LocalTransactionStrategy implements TransactionStrategy {
         if (transaction == null || !transaction.writes()) {
             return isExternal && !method.annotation().commitsIn().isEmpty();
         }
-        return isExternal || method.annotation().steps().length > 0 || "atomic".equals(method.mode());
+        return isExternal || method.hasSteps() || "atomic".equals(method.mode());
     }
 
     @Override
@@ -115,7 +116,7 @@ final class LocalTransactionStrategy implements TransactionStrategy {
     }
 
     /** A general list frees no key after a write, so it contradicts nothing. */
-    private static void checkRetryableExceptions(IdempotentMethod method, DeclaredTransaction transaction) {
+    private static void checkRetryableExceptions(DeclaredMethod method, DeclaredTransaction transaction) {
         boolean acceptsRepeats = "retry".equals(method.requestedSetting("on-unknown"));
         String listed = method.hasOwnSetting(RETRYABLE) && !acceptsRepeats ? method.requestedSetting(RETRYABLE) : "";
         for (String name : StringUtils.tokenizeToStringArray(listed, ",")) {
@@ -128,7 +129,7 @@ final class LocalTransactionStrategy implements TransactionStrategy {
     }
 
     /** As a general setting, {@code claim: inside} applies only to the methods that can have it. */
-    private void checkClaimInside(IdempotentMethod method, DeclaredTransaction transaction) {
+    private void checkClaimInside(DeclaredMethod method, DeclaredTransaction transaction) {
         String obstacle = obstacle(method, transaction);
         if (obstacle == null && method.requestedSetting("shards") != null) {
             obstacle = "its records have `shards`";
@@ -142,19 +143,19 @@ final class LocalTransactionStrategy implements TransactionStrategy {
     }
 
     /** A future's work outlasts the transaction, and these settings serve effects that a rollback does not undo. */
-    private static boolean expectsOtherEffects(IdempotentMethod method) {
+    private static boolean expectsOtherEffects(DeclaredMethod method) {
         return method.returnsFuture() || method.requestedSetting("outcome-resolver") != null
                 || method.requestedSetting("transaction-hooks") != null;
     }
 
     /** Returns whether a blocking "external" request says when its effects begin or end. */
-    private static boolean declaresStartOrEnd(IdempotentMethod method) {
+    private static boolean declaresStartOrEnd(DeclaredMethod method) {
         boolean isDeclared = method.annotation().marksEffectStart() || !method.annotation().commitsIn().isEmpty();
-        boolean isPlainRequest = !method.isStep() && method.annotation().steps().length == 0 && !method.returnsFuture();
+        boolean isPlainRequest = !method.isStep() && !method.hasSteps() && !method.returnsFuture();
         return method.effects() == DeclaredEffects.EXTERNAL && isDeclared && isPlainRequest;
     }
 
-    private ExecutePlan externalPlan(IdempotentMethod method, DeclaredTransaction writing) {
+    private ExecutePlan externalPlan(DeclaredMethod method, DeclaredTransaction writing) {
         if (method.annotation().marksEffectStart()) {
             String obstacle = secondConnectionObstacle(method);
             if (obstacle == null) {
@@ -169,7 +170,7 @@ final class LocalTransactionStrategy implements TransactionStrategy {
     }
 
     /** Returns why open transactions could keep Nebis from getting a connection, or null. */
-    private String secondConnectionObstacle(IdempotentMethod method) {
+    private String secondConnectionObstacle(DeclaredMethod method) {
         NebisSettings known = settings.getIfAvailable();
         if (known != null && known.takesPooledConnections("datasources." + dataSourceName(method))) {
             return "Nebis borrows its connections from the application's pool";
@@ -189,7 +190,7 @@ final class LocalTransactionStrategy implements TransactionStrategy {
         return null;
     }
 
-    private void learnLastingWrites(IdempotentMethod method, DeclaredTransaction transaction) {
+    private void learnLastingWrites(DeclaredMethod method, DeclaredTransaction transaction) {
         try {
             if (method.effects() == DeclaredEffects.DATABASE && Pools.layers(transaction.dataSource())
                     .noneMatch(layer -> Pools.shards(layer) || Pools.choosesTarget(layer))) {
@@ -204,7 +205,7 @@ final class LocalTransactionStrategy implements TransactionStrategy {
         return databases.computeIfAbsent(List.of(pool, pool), key -> Database.inspect(pool, pool));
     }
 
-    private ExecutePlan markingPlan(IdempotentMethod method, DeclaredTransaction writing, Marking marking) {
+    private ExecutePlan markingPlan(DeclaredMethod method, DeclaredTransaction writing, Marking marking) {
         WriteMark.RecordDatabase records = recordDatabase(method);
         CompletingMethod completing =
                 method.annotation().commitsIn().isEmpty() ? null : CompletingMethod.install(method, beans);
@@ -214,7 +215,7 @@ final class LocalTransactionStrategy implements TransactionStrategy {
         return new ExecutePlan(writing, marking, records, completing);
     }
 
-    private StepsPlan stepsPlan(IdempotentMethod method, DeclaredTransaction transaction) {
+    private StepsPlan stepsPlan(DeclaredMethod method, DeclaredTransaction transaction) {
         String obstacle = isOnRecordDatabase(method, transaction) ? obstacle(method, transaction) : ELSEWHERE;
         if (obstacle != null) {
             throw StepsInTransaction.separateCommits(obstacle);
@@ -230,7 +231,7 @@ final class LocalTransactionStrategy implements TransactionStrategy {
         return new StepsPlan(transaction, database);
     }
 
-    private AtomicPlan atomicPlan(IdempotentMethod method, DeclaredTransaction transaction) {
+    private AtomicPlan atomicPlan(DeclaredMethod method, DeclaredTransaction transaction) {
         String sender = "inside".equalsIgnoreCase(method.requestedSetting("claim"))
                 ? new ReachableCalls(method, beans).sender() : null;
         if (sender != null && method.hasOwnSetting("claim")) {
@@ -241,7 +242,7 @@ final class LocalTransactionStrategy implements TransactionStrategy {
     }
 
     /** It is enough that the transaction can be there. Each call checks its connection. */
-    private boolean isOnRecordDatabase(IdempotentMethod method, DeclaredTransaction transaction) {
+    private boolean isOnRecordDatabase(DeclaredMethod method, DeclaredTransaction transaction) {
         NebisSettings known = settings.getIfAvailable();
         if (known == null || transaction.dataSource() == null || method.requestedSetting("shards") != null
                 || Pools.layers(transaction.dataSource()).anyMatch(Pools::shards)) {
@@ -259,7 +260,7 @@ final class LocalTransactionStrategy implements TransactionStrategy {
     }
 
     /** If the application has no certain way to the records, each mark commits first, on Nebis's own connection. */
-    private WriteMark.RecordDatabase recordDatabase(IdempotentMethod method) {
+    private WriteMark.RecordDatabase recordDatabase(DeclaredMethod method) {
         NebisSettings known = settings.getIfAvailable();
         List<DataSource> sources = beans.getBeanProvider(DataSource.class).stream().toList();
         if (known == null || method.requestedSetting("shards") != null
@@ -282,7 +283,7 @@ final class LocalTransactionStrategy implements TransactionStrategy {
         return NO_DATABASE;
     }
 
-    private static String dataSourceName(IdempotentMethod method) {
+    private static String dataSourceName(DeclaredMethod method) {
         return Objects.requireNonNullElse(method.requestedSetting("datasource-name"), "primary");
     }
 
@@ -298,7 +299,7 @@ final class LocalTransactionStrategy implements TransactionStrategy {
     }
 
     /** Returns why the method's transaction cannot write a record, or null. */
-    private String obstacle(IdempotentMethod method, DeclaredTransaction transaction) {
+    private String obstacle(DeclaredMethod method, DeclaredTransaction transaction) {
         if (transaction == null) {
             return "its method is not @Transactional";
         }
@@ -315,7 +316,7 @@ final class LocalTransactionStrategy implements TransactionStrategy {
     }
 
     /** Behind a routing data source, this is the database of the records, whichever target is the default. */
-    private Database database(IdempotentMethod method, DeclaredTransaction transaction) {
+    private Database database(DeclaredMethod method, DeclaredTransaction transaction) {
         NebisSettings known = settings.getIfAvailable();
         DataSource pool = known != null && transaction.routes() ? known.borrowedPool(dataSourceName(method)) : null;
         return databases.computeIfAbsent(

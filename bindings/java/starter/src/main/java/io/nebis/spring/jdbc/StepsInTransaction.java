@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.jdbc;
 
+import io.nebis.spring.core.DeclaredMethod;
 import io.nebis.spring.effects.DeclaredEffects;
-import io.nebis.spring.method.IdempotentMethod;
 import org.springframework.transaction.TransactionDefinition;
 
 /** Stops the start for a transaction with steps that could lose rows or a step's value. */
@@ -12,7 +12,7 @@ final class StepsInTransaction {
     private StepsInTransaction() { }
 
     /** Returns whether the method's rows are to commit after its steps. The transaction may be null. */
-    static boolean isWanted(IdempotentMethod method, DeclaredTransaction transaction) {
+    static boolean isWanted(DeclaredMethod method, DeclaredTransaction transaction) {
         boolean hasRows = method.effects() == DeclaredEffects.DATABASE;
         boolean writes = transaction != null && transaction.writes();
         if (method.isStepInTransaction() && hasRows && !leavesCallersTransaction(transaction)) {
@@ -20,7 +20,7 @@ final class StepsInTransaction {
                     + "transaction. Make it a plain method, whose rows commit with the request, or give it the "
                     + "propagation REQUIRES_NEW");
         }
-        if (method.annotation().steps().length == 0 || !hasRows && !writes) {
+        if (!method.hasSteps() || !hasRows && !writes) {
             return false;
         }
         if (!hasRows) {

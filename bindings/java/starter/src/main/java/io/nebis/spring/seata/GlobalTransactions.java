@@ -2,7 +2,8 @@
 package io.nebis.spring.seata;
 
 import io.nebis.spring.NotExecutedException;
-import io.nebis.spring.method.IdempotentMethod;
+import io.nebis.spring.core.DeclaredMethod;
+import io.nebis.spring.core.IdempotentMethod;
 import java.lang.reflect.AnnotatedElement;
 import java.util.List;
 import org.springframework.core.annotation.MergedAnnotation;
@@ -16,7 +17,7 @@ final class GlobalTransactions {
     private GlobalTransactions() { }
 
     /** Returns the {@code @GlobalTransactional} of the method or its class, which may be missing. */
-    static MergedAnnotation<?> annotation(IdempotentMethod method) {
+    static MergedAnnotation<?> annotation(DeclaredMethod method) {
         for (AnnotatedElement place : List.<AnnotatedElement>of(method.method(), method.targetClass())) {
             for (String type : ANNOTATIONS) {
                 MergedAnnotation<?> found = MergedAnnotations
@@ -30,18 +31,18 @@ final class GlobalTransactions {
     }
 
     /** Returns the name of the propagation, or an empty text without the annotation. */
-    static String propagation(IdempotentMethod method) {
+    static String propagation(DeclaredMethod method) {
         MergedAnnotation<?> annotation = annotation(method);
         return annotation.isPresent() ? annotation.getValue("propagation").orElseThrow().toString() : "";
     }
 
     /** True if the method's own annotation lets it run in a global transaction. */
-    static boolean isGlobal(IdempotentMethod method) {
+    static boolean isGlobal(DeclaredMethod method) {
         return !List.of("", "NOT_SUPPORTED", "NEVER").contains(propagation(method));
     }
 
     /** Returns the mode that was chosen for this method, or an empty text. Of the general modes only "mark" counts. */
-    static String chosenMode(IdempotentMethod method) {
+    static String chosenMode(DeclaredMethod method) {
         String mode = method.requestedSetting("mode");
         return method.hasOwnSetting("mode") || "mark".equals(mode) ? mode : "";
     }

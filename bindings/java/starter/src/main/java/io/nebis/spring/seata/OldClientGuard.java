@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.seata;
 
+import io.nebis.spring.core.DeclaredMethod;
+import io.nebis.spring.core.IdempotentMethod;
 import io.nebis.spring.core.TransactionPlan;
 import io.nebis.spring.core.TransactionStrategy;
 import io.nebis.spring.effects.GlobalWrites;
-import io.nebis.spring.method.IdempotentMethod;
 import java.lang.reflect.Method;
 import java.util.List;
 import org.springframework.context.ApplicationContext;
@@ -25,7 +26,7 @@ final class OldClientGuard implements TransactionStrategy {
     }
 
     @Override
-    public TransactionPlan plan(IdempotentMethod method) {
+    public TransactionPlan plan(DeclaredMethod method) {
         String mode = GlobalTransactions.chosenMode(method);
         if (GlobalTransactions.isGlobal(method) && !List.of("execute", "mark").contains(mode)) {
             throw new IllegalStateException("this client of Seata is too old for @Idempotent. " + REMEDY);

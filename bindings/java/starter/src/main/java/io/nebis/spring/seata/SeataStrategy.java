@@ -7,10 +7,11 @@ import io.nebis.jni.NativeException;
 import io.nebis.jni.NativeOperation;
 import io.nebis.jni.Outcome;
 import io.nebis.jni.Request;
+import io.nebis.spring.core.DeclaredMethod;
 import io.nebis.spring.core.Execution;
+import io.nebis.spring.core.IdempotentMethod;
 import io.nebis.spring.core.TransactionPlan;
 import io.nebis.spring.core.TransactionStrategy;
-import io.nebis.spring.method.IdempotentMethod;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -50,7 +51,7 @@ final class SeataStrategy implements TransactionStrategy, SmartLifecycle, Applic
     }
 
     @Override
-    public TransactionPlan plan(IdempotentMethod method) {
+    public TransactionPlan plan(DeclaredMethod method) {
         if (!GlobalTransactions.isGlobal(method)
                 || context.getBeanNamesForType(GlobalTransactionScanner.class, true, false).length == 0) {
             return null;

@@ -4,16 +4,15 @@ package io.nebis.spring.steps;
 import io.nebis.spring.IdempotentStep;
 import io.nebis.spring.OutcomeUnknownException;
 import io.nebis.spring.StepFault;
-import io.nebis.spring.checks.StartupChecks;
-import io.nebis.spring.method.IdempotentMethod;
-import java.lang.reflect.Method;
-import java.util.List;
+import io.nebis.spring.core.DeclaredMethod;
+import io.nebis.spring.core.IdempotentMethod;
+import io.nebis.spring.json.FieldJson;
 import java.util.concurrent.atomic.AtomicReference;
-import org.springframework.core.annotation.AnnotatedElementUtils;
 
 /** What makes a protected method a step of one request. */
 public final class Step {
     private final IdempotentStep annotation;
+    private final StepArguments arguments;
     private final AtomicReference<StepFault> nextFault = new AtomicReference<>();
 
     /** No exception list of the application names it. */
@@ -25,17 +24,13 @@ public final class Step {
         }
     }
 
-    public Step(Method method) {
-        annotation = annotationOf(method);
-        if (!List.of("", "ordered", "independent", "optional", "lookup").contains(annotation.kind())) {
-            throw StartupChecks.refusal(method, "its kind is '" + annotation.kind() + "'; write ordered, independent, "
-                    + "optional or lookup", null);
-        }
+    public Step(DeclaredMethod method, FieldJson json) {
+        annotation = DeclaredMethod.stepOf(method.method());
+        arguments = new StepArguments(method, annotation, json);
     }
 
-    /** Returns null if the method is not a step. */
-    public static IdempotentStep annotationOf(Method method) {
-        return AnnotatedElementUtils.findMergedAnnotation(method, IdempotentStep.class);
+    StepArguments arguments() {
+        return arguments;
     }
 
     /** The name of a step's operation begins with that of its request. */
@@ -43,24 +38,16 @@ public final class Step {
         return method.name().substring(method.name().lastIndexOf('.') + 1);
     }
 
-    public String itemExpression() {
-        return annotation.item();
-    }
-
-    public String kind() {
-        return annotation.kind();
-    }
-
-    public boolean isLookup() {
-        return "lookup".equals(kind());
+    private boolean isLookup() {
+        return "lookup".equals(annotation.kind());
     }
 
     boolean isOptional() {
-        return "optional".equals(kind());
+        return "optional".equals(annotation.kind());
     }
 
-    public boolean isIndependent() {
-        return "independent".equals(kind());
+    boolean isIndependent() {
+        return "independent".equals(annotation.kind());
     }
 
     public void failNext(StepFault fault) {
@@ -68,7 +55,7 @@ public final class Step {
     }
 
     /** Throws if a test has asked for this fault. */
-    public void reach(StepFault point, IdempotentMethod method) {
+    void reach(StepFault point, IdempotentMethod method) {
         if (nextFault.get() != point || !nextFault.compareAndSet(point, null)) {
             return;
         }

@@ -5,19 +5,20 @@ import io.nebis.jni.Header;
 import io.nebis.jni.Response;
 import io.nebis.jni.Result;
 import io.nebis.spring.IdempotentInvocation;
+import io.nebis.spring.IdempotentStep;
 import io.nebis.spring.checks.StartupChecks;
+import io.nebis.spring.core.DeclaredMethod;
 import io.nebis.spring.json.ArgumentChanges;
 import io.nebis.spring.json.ArgumentSnapshot;
 import io.nebis.spring.json.DeclaredTypes;
 import io.nebis.spring.json.FieldJson;
 import io.nebis.spring.key.ExpressionKey;
-import io.nebis.spring.method.IdempotentMethod;
+import io.nebis.spring.key.KeySource;
 import java.io.IOException;
 import java.util.Base64;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Function;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.springframework.core.ResolvableType;
@@ -30,18 +31,20 @@ public final class StepArguments {
     private static final String NOT_STORED = "-";
     private static final int OTHER_HEADER_BYTES = 1024;
 
-    private final IdempotentMethod method;
+    private final DeclaredMethod method;
     private final FieldJson json;
+    private final KeySource item;
     /** Null if all arguments count. */
     private final List<ExpressionKey> named;
     private final Set<String> warnings = ConcurrentHashMap.newKeySet();
 
-    public StepArguments(IdempotentMethod method, FieldJson json, Function<String, ExpressionKey> parser) {
+    StepArguments(DeclaredMethod method, IdempotentStep step, FieldJson json) {
         this.method = method;
         this.json = json;
-        List<String> sources = List.of(Step.annotationOf(method.method()).arguments());
+        item = step.item().isEmpty() ? null : method.key().parse(step.item());
+        List<String> sources = List.of(step.arguments());
         try {
-            named = sources.equals(List.of("*")) ? null : sources.stream().map(parser).toList();
+            named = sources.equals(List.of("*")) ? null : sources.stream().map(method.key()::parse).toList();
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException(e.getMessage().replaceFirst("^keyExpression", "arguments"), e);
         }
@@ -54,7 +57,12 @@ public final class StepArguments {
         }
     }
 
-    public ArgumentChanges watch(Object[] arguments) {
+    /** Returns null unless the step is called in a loop. */
+    public KeySource item() {
+        return item;
+    }
+
+    ArgumentChanges watch(Object[] arguments) {
         return new ArgumentChanges(method.method(), method.targetClass(), arguments.clone(), json);
     }
 

@@ -10,7 +10,7 @@ import io.nebis.spring.OutcomeUnknownException;
 import io.nebis.spring.StepFault;
 import io.nebis.spring.json.ArgumentChanges;
 import io.nebis.spring.method.ExceptionCodec;
-import io.nebis.spring.method.IdempotentMethod;
+import io.nebis.spring.core.IdempotentMethod;
 import java.lang.reflect.Field;
 
 /** One call of a step. It tells the request when its method gets something other than what the engine has recorded. */
@@ -25,11 +25,11 @@ public final class StepCall {
     /** The result for the request's method is the one that the engine has, or will get. */
     private volatile boolean matchesRecord;
 
-    public StepCall(IdempotentMethod method, Step step, StepRequest caller, ArgumentChanges changes) {
+    public StepCall(IdempotentMethod method, Step step, StepRequest caller, Object[] arguments) {
         this.step = step;
         this.method = method;
         this.caller = caller;
-        this.changes = changes;
+        changes = step.arguments().watch(arguments);
     }
 
     public StepRequest caller() {
@@ -38,6 +38,19 @@ public final class StepCall {
 
     public ArgumentChanges changes() {
         return changes;
+    }
+
+    public StepArguments arguments() {
+        return step.arguments();
+    }
+
+    public boolean isIndependent() {
+        return step.isIndependent();
+    }
+
+    /** Throws if a test has asked for a fault after the step's effect. */
+    public void hasWorked() {
+        step.reach(StepFault.IN, method);
     }
 
     public void starting() {

@@ -7,9 +7,8 @@ import io.nebis.jni.StepReport;
 import io.nebis.spring.IdempotentException;
 import io.nebis.spring.NotExecutedException;
 import io.nebis.spring.RejectedException;
+import io.nebis.spring.core.IdempotentMethod;
 import io.nebis.spring.method.ExceptionCodec;
-import io.nebis.spring.method.IdempotentMethod;
-import io.nebis.spring.method.ValueCodec;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -20,15 +19,14 @@ import org.apache.commons.logging.LogFactory;
 import org.springframework.util.ClassUtils;
 
 /** Turns a step's stored result into the value or the exception that its request got the first time. */
-public record StepReplay(IdempotentMethod method, ValueCodec values, ExceptionCodec exceptions, StepCall call,
-        Answer answer) {
+public record StepReplay(IdempotentMethod method, StepCall call, Answer answer) {
     private static final Log LOG = LogFactory.getLog(StepReplay.class);
 
     public Object deliver() throws Throwable {
         CalledSteps steps = call.caller().calledSteps();
         steps.noteReplay();
         if (answer.notStored()) {
-            if (values.isVoid() && !answer.rejected()) {
+            if (method.values().isVoid() && !answer.rejected()) {
                 call.report(StepReport.NEEDS_NO_VALUE);
                 return null;
             }
@@ -48,9 +46,9 @@ public record StepReplay(IdempotentMethod method, ValueCodec values, ExceptionCo
         Object value;
         try {
             stored = CarriedValue.isIn(stored) ? CarriedValue.read(stored) : stored;
-            value = values.decode(stored);
+            value = method.values().decode(stored);
         } catch (IOException | RuntimeException e) {
-            throw unreadable("its stored value is not a " + values.valueClass().getSimpleName(), e);
+            throw unreadable("its stored value is not a " + method.values().valueClass().getSimpleName(), e);
         }
         if (!StepArguments.restoreChanges(stored, call.changes())) {
             throw unreadable("its changes to its arguments cannot be repeated", null);
@@ -60,7 +58,7 @@ public record StepReplay(IdempotentMethod method, ValueCodec values, ExceptionCo
 
     /** A RejectedException in place of a class that a deploy has removed would pass the request's catch blocks. */
     private Throwable storedException() {
-        Throwable failure = exceptions.decode(answer.response());
+        Throwable failure = method.exceptions().decode(answer.response());
         if (ExceptionCodec.isStandIn(failure, answer.response())) {
             throw unreadable("the class of its stored exception is missing", null);
         }
@@ -76,13 +74,13 @@ public record StepReplay(IdempotentMethod method, ValueCodec values, ExceptionCo
         List<Class<?>> finals = listed("final-exceptions");
         String name = answer.refusalType().replace("::", ".");
         if (name.isEmpty()) {
-            return exceptions.create(finals.size() == 1 ? finals.get(0) : RejectedException.class, stored);
+            return method.exceptions().create(finals.size() == 1 ? finals.get(0) : RejectedException.class, stored);
         }
         Class<?> type = Stream.of(finals, listed("retryable-exceptions"), List.of(method.method().getExceptionTypes()),
                         List.<Class<?>>of(RejectedException.class, NotExecutedException.class)).flatMap(List::stream)
                 .filter(one -> Arrays.asList(one.getName(), one.getCanonicalName(), one.getSimpleName()).contains(name))
                 .findFirst().orElseThrow(() -> unreadable("it neither lists nor declares the exception " + name, null));
-        return exceptions.create(type, stored);
+        return method.exceptions().create(type, stored);
     }
 
     private List<Class<?>> listed(String setting) {

@@ -2,9 +2,12 @@
 package io.nebis.spring.steps;
 
 import io.nebis.jni.NativeCall;
+import io.nebis.spring.core.IdempotentMethod;
 
 /** A running attempt, as the steps that its method calls see it. */
 public interface StepRequest {
+    IdempotentMethod method();
+
     NativeCall call();
 
     CalledSteps calledSteps();

@@ -4,6 +4,8 @@ package io.nebis.spring.support;
 import java.lang.reflect.Method;
 import java.util.Objects;
 import java.util.stream.Stream;
+import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /** Looks through objects of optional libraries, which the starter must not link against. */
@@ -19,5 +21,10 @@ public final class Wrappers {
     public static Object property(Object object, String getter) {
         Method method = ReflectionUtils.findMethod(object.getClass(), getter);
         return method != null && method.trySetAccessible() ? ReflectionUtils.invokeMethod(method, object) : null;
+    }
+
+    /** Returns a bean's class, without proxies. */
+    public static Class<?> targetClass(Object bean) {
+        return ClassUtils.getUserClass(AopProxyUtils.ultimateTargetClass(bean));
     }
 }

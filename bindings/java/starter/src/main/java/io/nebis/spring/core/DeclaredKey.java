@@ -1,17 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
+import io.nebis.spring.IdempotentInvocation;
+import io.nebis.spring.IdempotentKeyGenerator;
 import io.nebis.spring.checks.EntryPointChecks;
 import io.nebis.spring.core.MissingDeclarations.Missing;
+import io.nebis.spring.key.ExpressionKey;
+import io.nebis.spring.key.HeaderReader;
+import io.nebis.spring.key.KeyParts;
 import io.nebis.spring.key.KeySource;
+import io.nebis.spring.key.ParameterKey;
+import io.nebis.spring.key.Parameters;
 import io.nebis.spring.method.MethodKind;
 import io.nebis.spring.method.ReturnTypes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Nebis does not guess what makes two calls the same, for how long, or for whom. */
-final class KeyDeclarations {
+/** What a method says about its key. Nebis does not guess what makes two calls the same, for how long, or for whom. */
+public final class DeclaredKey {
     /** A method without a scope has had "caller", whatever the login. The scope is a part of each record's key. */
     private static final String KEEP_RECORDS = "If the method already has records, set scope = \"caller\", which keeps "
             + "them. With another scope, their retries would run again.";
@@ -33,17 +40,79 @@ final class KeyDeclarations {
             KEEP_RECORDS + " A new method should return a Mono, or put the user into the key and set "
             + "scope = \"public\".");
 
-    private final ProtectedMethod method;
+    private record Generated(String bean, IdempotentKeyGenerator generator) implements KeySource {
+        @Override
+        public String description() {
+            return "bean " + bean;
+        }
+
+        @Override
+        public String key(IdempotentInvocation invocation, KeyParts parts) {
+            String key = generator.generate(invocation);
+            return key == null || key.isBlank() ? null : key;
+        }
+    }
+
+    private final DeclaredMethod method;
     private final OperationPolicy policy;
     private final Collaborators shared;
-    /** Null if the engine finds the key. */
+    private final Parameters parameters;
+    private final HeaderReader headers;
     private final KeySource ownKey;
+    private final BusinessFields fields;
 
-    KeyDeclarations(ProtectedMethod method, OperationPolicy policy, Collaborators shared, KeySource ownKey) {
+    DeclaredKey(DeclaredMethod method, Collaborators shared) {
         this.method = method;
-        this.policy = policy;
         this.shared = shared;
-        this.ownKey = ownKey;
+        policy = method.policy();
+        parameters = new Parameters(method.method());
+        headers = new HeaderReader(parameters);
+        ownKey = method.isStep() ? null : chooseKey(method.annotation().keyExpression());
+        fields = new BusinessFields(policy, this::parse);
+    }
+
+    public Parameters parameters() {
+        return parameters;
+    }
+
+    HeaderReader headers() {
+        return headers;
+    }
+
+    /** Returns null if the engine finds the key. */
+    KeySource ownKey() {
+        return ownKey;
+    }
+
+    BusinessFields fields() {
+        return fields;
+    }
+
+    boolean hasBusinessKey() {
+        return ownKey != null && !(ownKey instanceof Generated);
+    }
+
+    public ExpressionKey parse(String expression) {
+        return new ExpressionKey(expression, parameters, headers, shared.callers(), shared.expressions());
+    }
+
+    /** Returns the settings with which the operation is registered. */
+    List<String> settings() {
+        List<String> settings = new ArrayList<>(fields.settings());
+        settings.add("spring=true");
+        if (method.isStep()) {
+            return settings;
+        }
+        if (policy.requested("max-request-bytes") == null) {
+            settings.add("max-request-bytes=64MiB"); // the application has accepted the arguments already
+        }
+        settings.add("request-forms=true");
+        settings.add("only-arguments=" + hasOnlyArguments());
+        settings.addAll(shared.identity());
+        if (ownKey != null) {
+            settings.add("own-key=" + ownKey.description());
+        }
+        return settings;
     }
 
     List<Missing> missing() {
@@ -65,7 +134,7 @@ final class KeyDeclarations {
     }
 
     /** Returns whether neither a client's key nor a message's id can reach the method, unless it names one. */
-    boolean hasOnlyArguments() {
+    private boolean hasOnlyArguments() {
         return method.kind() == MethodKind.SERVICE && !method.isStep() && !method.entryPoint().ownsKeyHeader()
                 && !EntryPointChecks.isStreamConsumer(method);
     }
@@ -91,7 +160,30 @@ final class KeyDeclarations {
             return Optional.of(SCOPE);
         }
         boolean hidesCaller = method.kind() == MethodKind.SERVICE && !ReturnTypes.returnsMono(method.method())
-                && shared.beans().containsBean(IdempotentConfiguration.WEBFLUX_FILTER);
+                && shared.hasWebFlux();
         return hidesCaller ? Optional.of(REACTIVE_SCOPE) : Optional.empty();
+    }
+
+    private KeySource chooseKey(String expression) {
+        KeySource fromExpression = expression.isEmpty() ? null : parse(expression);
+        KeySource fromParameters = ParameterKey.find(parameters, this::parse);
+        long sources = OperationPolicy.KEY_SOURCES.stream().filter(key -> policy.inAnnotation(key) != null).count()
+                + (fromExpression == null ? 0 : 1) + (fromParameters == null ? 0 : 1);
+        if (sources > 1) {
+            throw new IllegalArgumentException("it has more than one source of the key; keep one of keyExpression, "
+                    + "keyFromHeader, keyFromToken, keyGenerator and @IdempotentKey");
+        }
+        if (OperationPolicy.KEY_SOURCES.stream().anyMatch(key -> policy.inSection(key) != null)) {
+            return generated(policy.inSection("key-generator"));
+        }
+        if (fromExpression != null || fromParameters != null) {
+            return fromExpression != null ? fromExpression : fromParameters;
+        }
+        return generated(sources == 1 ? policy.inAnnotation("key-generator") : policy.inGeneral("key-generator"));
+    }
+
+    private KeySource generated(String name) {
+        return policy.namesBean("key-generator", name)
+                ? new Generated(name, shared.beans().getBean(name, IdempotentKeyGenerator.class)) : null;
     }
 }
