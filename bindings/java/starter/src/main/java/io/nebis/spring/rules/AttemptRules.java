@@ -28,26 +28,11 @@ import java.util.function.Predicate;
 
 /** Decides how an attempt ends, for every kind of method. {@code DecisionTableTest} lists the answers. */
 public final class AttemptRules {
-    /** The first rule that matches wins. {@link EndedAttempt} defines the conditions, and {@link Verdict} the rest. */
+    /**
+     * The usual answer: the first rule that matches wins. {@link EndedAttempt} defines the conditions, and
+     * {@link Verdict} the answers.
+     */
     private enum Rule {
-        // What Nebis has seen outweighs every reason to free the key.
-        RETRY_WOULD_REPEAT(a -> a.has(Circumstance.SEEN_EFFECT) && a.mayHold() && a.wouldFree(), UNKNOWN),
-
-        // One circumstance decides alone.
-        NOTHING_RAN(a -> a.has(Circumstance.NOT_STARTED) || a.has(Circumstance.RECORD_NOT_WRITTEN), FREE),
-        CANCELLED(a -> a.has(Circumstance.CANCELLED), UNKNOWN),
-        UNEXAMINED_VALUE(a -> a.has(Circumstance.UNEXAMINED_VALUE), STORE),
-
-        // A rare circumstance changes what would otherwise happen, which is the answer of the rules below.
-        GLOBAL_ROLLBACK(a -> a.isGlobalRollback() && a.isFreedByRollback(), FREE),
-        EFFECT_OUTLASTS_ROLLBACK(a -> a.isGlobalRollback() && a.mayHold() && a.mayOutlastRollback(), HOLD),
-        UNKNOWN_IN_OPEN_GLOBAL(a -> a.isGlobalUndecided() && a.mayHold() && a.is(Declaration.UNKNOWN), HOLD),
-        OPEN_GLOBAL(a -> a.isGlobalUndecided(), LEAVE_OPEN),
-        RESUMED_WITHOUT_REQUEST(a -> a.mayMissItsRequest() && a.wouldAskEngine(), UNKNOWN),
-        NO_REPLY(a -> a.has(Circumstance.NO_REPLY) && a.is(Declaration.NONE) && a.wouldBeFinal(),
-                REPORT_COMMIT_TO_RETRIES),
-        RECORD_PROVES_COMMIT(a -> a.has(Circumstance.COMMITS_WITH_RECORD) && a.wouldBeUnknownIfUnwatched(), STORE),
-
         EARLIER_EFFECT(a -> a.facts().earlierEffect(), UNKNOWN),
 
         // The method has failed after the commit that commitsIn names. No effect can follow that commit.
@@ -55,17 +40,19 @@ public final class AttemptRules {
         OUTAGE_AFTER_COMMIT(a -> a.failedAfter(Progress.COMPLETE) && a.failedTemporarily(), REPORT_COMMIT),
         BUG_AFTER_COMMIT(a -> a.failedAfter(Progress.COMPLETE) && a.has(Circumstance.BUG), REPORT_COMMIT_TO_RETRIES),
         REFUSAL_AFTER_COMMIT(a -> a.failedAfter(Progress.COMPLETE) && a.isPlainExternalException(), STORE_REFUSAL),
-        WRITE_AFTER_COMMIT(a -> a.failedAfter(Progress.OVERRUN), UNKNOWN),
+        WRITE_AFTER_COMMIT(a -> a.failedAfter(Progress.OVERRUN), UNKNOWN, Reason.HALF_DONE),
 
         // The application has said what the exit means.
-        MARKED_NOT_EXECUTED(a -> a.is(Declaration.MARKED_NOT_EXECUTED), FREE),
-        DECLARED_BUT_COMMITTED(a -> a.threwDeclaredException() && a.is(Exit.COMMITTED_EXCEPTION), STORE),
-        DECLARED_EXCEPTION(a -> a.threwDeclaredException(), AS_DECLARED),
+        MARKED_NOT_EXECUTED(a -> a.is(Declaration.MARKED_NOT_EXECUTED), FREE, Reason.DECLARATION),
+        DECLARED_BUT_COMMITTED(a -> a.threwDeclaredException() && a.is(Exit.COMMITTED_EXCEPTION), STORE,
+                Reason.DECLARATION),
+        DECLARED_EXCEPTION(a -> a.threwDeclaredException(), AS_DECLARED, Reason.DECLARATION),
 
         // The writes and the transaction.
-        HALF_DONE(a -> a.is(Writes.COMMITTED) && a.wasInterrupted(), UNKNOWN),
+        HALF_DONE(a -> a.is(Writes.COMMITTED) && a.wasInterrupted(), UNKNOWN, Reason.HALF_DONE),
         FAILURE_WITHOUT_WRITE(a -> a.changesOnlyRows() && a.is(Writes.NONE) && !a.succeededWithoutWrite(), FREE),
-        DOUBTFUL_WRITE(a -> a.changesOnlyRows() && a.is(Writes.POSSIBLE) && !a.facts().keepsValue(), UNKNOWN),
+        DOUBTFUL_WRITE(a -> a.changesOnlyRows() && a.is(Writes.POSSIBLE) && !a.facts().keepsValue(), UNKNOWN,
+                Reason.DOUBTFUL_WRITE),
         LOST_TRANSACTION(a -> a.hasLostTransaction(), UNKNOWN),
 
         // The method has returned.
@@ -79,27 +66,79 @@ public final class AttemptRules {
 
         // The method has thrown.
         COMMITTED_EXCEPTION(a -> (a.isDatabase() || a.hasSteps()) && a.is(Exit.COMMITTED_EXCEPTION), STORE),
-        EXCEPTION_AFTER_WRITE(a -> a.isDatabase() && a.is(Writes.COMMITTED), STORE_REFUSAL),
+        EXCEPTION_AFTER_WRITE(a -> a.isDatabase() && a.is(Writes.COMMITTED), STORE_REFUSAL,
+                Reason.EXCEPTION_AFTER_WRITE),
         COORDINATOR_DECIDES(a -> a.isDatabase() && a.is(Writes.UNWATCHED), ASK_ENGINE),
         STEPS_DECIDE(a -> a.hasSteps() && a.is(Exit.EXCEPTION), ASK_ENGINE),
         ANY_OTHER_EXCEPTION(a -> true, UNKNOWN);
 
         private final Predicate<EndedAttempt> condition;
         private final Verdict verdict;
+        private final Reason reason;
 
         Rule(Predicate<EndedAttempt> condition, Verdict verdict) {
+            this(condition, verdict, Reason.OTHER);
+        }
+
+        Rule(Predicate<EndedAttempt> condition, Verdict verdict, Reason reason) {
             this.condition = condition;
             this.verdict = verdict;
+            this.reason = reason;
+        }
+    }
+
+    /** Rare circumstances. In this order, each that matches replaces the answer so far. */
+    private enum Amendment {
+        RECORD_PROVES_COMMIT(a -> a.has(Circumstance.COMMITS_WITH_RECORD) && isUnknownIfUnwatched(a.facts()), STORE,
+                Reason.OTHER),
+
+        // These keep the reason of the answer that they replace.
+        NO_REPLY(a -> a.has(Circumstance.NO_REPLY) && a.is(Declaration.NONE) && a.wouldBeFinal(),
+                REPORT_COMMIT_TO_RETRIES, null),
+        RESUMED_WITHOUT_REQUEST(a -> a.mayMissItsRequest() && a.wouldAskEngine(), UNKNOWN, null),
+        OPEN_GLOBAL(a -> a.isGlobalUndecided(), LEAVE_OPEN, null),
+        UNKNOWN_IN_OPEN_GLOBAL(a -> a.isGlobalUndecided() && a.mayHold() && a.is(Declaration.UNKNOWN), HOLD, null),
+        EFFECT_OUTLASTS_ROLLBACK(a -> a.isGlobalRollback() && a.mayHold() && a.mayOutlastRollback(), HOLD, null),
+        GLOBAL_ROLLBACK(a -> a.isGlobalRollback() && a.isFreedByRollback(), FREE, null),
+
+        // One circumstance decides alone.
+        UNEXAMINED_VALUE(a -> a.has(Circumstance.UNEXAMINED_VALUE), STORE, Reason.EVIDENT),
+        CANCELLED(a -> a.has(Circumstance.CANCELLED), UNKNOWN, Reason.EVIDENT),
+        NOTHING_RAN(a -> a.has(Circumstance.NOT_STARTED) || a.has(Circumstance.RECORD_NOT_WRITTEN), FREE,
+                Reason.EVIDENT),
+
+        // What Nebis has seen outweighs every reason to free the key.
+        RETRY_WOULD_REPEAT(a -> a.has(Circumstance.SEEN_EFFECT) && a.mayHold() && a.wouldFree(), UNKNOWN,
+                Reason.SEEN_EFFECT);
+
+        private final Predicate<EndedAttempt> condition;
+        private final Verdict verdict;
+        private final Reason reason;
+
+        Amendment(Predicate<EndedAttempt> condition, Verdict verdict, Reason reason) {
+            this.condition = condition;
+            this.verdict = verdict;
+            this.reason = reason;
+        }
+
+        EndedAttempt amend(EndedAttempt attempt) {
+            return !condition.test(attempt) ? attempt : attempt.answered(reason == null
+                    ? verdict.given(attempt, attempt.answer().reason()) : verdict.forReason(attempt, reason));
         }
     }
 
     private static final List<Rule> RULES = List.of(Rule.values());
+    private static final List<Amendment> AMENDMENTS = List.of(Amendment.values());
 
     private AttemptRules() { }
 
     /** Returns what becomes of the record. */
     public static Decision decide(Facts facts, Writes writes) {
-        return decideFrom(0, facts, writes);
+        EndedAttempt attempt = withUsualAnswer(facts, writes);
+        for (Amendment amendment : AMENDMENTS) {
+            attempt = amendment.amend(attempt);
+        }
+        return attempt.answer();
     }
 
     /** Returns whether a single circumstance decides, so that no write or declaration matters. */
@@ -109,11 +148,8 @@ public final class AttemptRules {
 
     /** Returns whether a write would change what is known about the attempt's effect. */
     public static boolean dependsOnWrites(Facts facts) {
-        int first = Rule.RECORD_PROVES_COMMIT.ordinal();
-        Facts unlisted = facts.with(Circumstance.LISTED, false);
-        Certainty without = decideFrom(first, unlisted, Writes.NONE).certainty();
-        return without != decideFrom(first, unlisted, Writes.COMMITTED).certainty()
-                || without != decideFrom(first, unlisted, Writes.IN_DOUBT).certainty();
+        Certainty without = effectWith(facts, Writes.NONE);
+        return without != effectWith(facts, Writes.COMMITTED) || without != effectWith(facts, Writes.IN_DOUBT);
     }
 
     /** Returns whether a seen effect would matter. The engine may resume a request with steps that has not ended. */
@@ -145,28 +181,24 @@ public final class AttemptRules {
         return stands ? TransactionEnd.COMMITTED : TransactionEnd.UNDECIDED;
     }
 
-    /** Applies the rules from this index on. The last one always matches. */
-    static Decision decideFrom(int first, Facts facts, Writes writes) {
-        for (int index = first; ; index++) {
+    /** The last rule always matches. */
+    private static EndedAttempt withUsualAnswer(Facts facts, Writes writes) {
+        EndedAttempt attempt = new EndedAttempt(facts, writes, null);
+        for (int index = 0; ; index++) {
             Rule rule = RULES.get(index);
-            EndedAttempt attempt = new EndedAttempt(facts, writes, index + 1);
             if (rule.condition.test(attempt)) {
-                return decisionOf(rule, attempt);
+                return attempt.answered(rule.verdict.forReason(attempt, rule.reason));
             }
         }
     }
 
-    private static Decision decisionOf(Rule rule, EndedAttempt attempt) {
-        return switch (rule) {
-            case RETRY_WOULD_REPEAT -> rule.verdict.given(attempt, Reason.SEEN_EFFECT);
-            case NOTHING_RAN, CANCELLED, UNEXAMINED_VALUE -> rule.verdict.evident(attempt);
-            case GLOBAL_ROLLBACK, EFFECT_OUTLASTS_ROLLBACK, UNKNOWN_IN_OPEN_GLOBAL, OPEN_GLOBAL,
-                    RESUMED_WITHOUT_REQUEST, NO_REPLY -> rule.verdict.given(attempt, attempt.otherwise().reason());
-            case MARKED_NOT_EXECUTED, DECLARED_BUT_COMMITTED, DECLARED_EXCEPTION -> rule.verdict.declared(attempt);
-            case WRITE_AFTER_COMMIT, HALF_DONE -> rule.verdict.given(attempt, Reason.HALF_DONE);
-            case DOUBTFUL_WRITE -> rule.verdict.given(attempt, Reason.DOUBTFUL_WRITE);
-            case EXCEPTION_AFTER_WRITE -> rule.verdict.given(attempt, Reason.EXCEPTION_AFTER_WRITE);
-            default -> rule.verdict.given(attempt, Reason.OTHER);
-        };
+    private static Certainty effectWith(Facts facts, Writes writes) {
+        EndedAttempt unlisted = withUsualAnswer(facts.with(Circumstance.LISTED, false), writes);
+        return Amendment.RECORD_PROVES_COMMIT.amend(unlisted).answer().certainty();
+    }
+
+    private static boolean isUnknownIfUnwatched(Facts facts) {
+        return withUsualAnswer(facts.with(Circumstance.LISTED, false), Writes.UNWATCHED).answer().certainty()
+                == Certainty.UNKNOWN;
     }
 }

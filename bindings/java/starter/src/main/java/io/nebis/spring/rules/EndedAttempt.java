@@ -14,9 +14,13 @@ import io.nebis.spring.rules.Facts.TransactionEnd;
 /**
  * The questions that one of the {@link AttemptRules} can ask about an attempt.
  *
- * @param nextRule the index of the rule below the one that asks
+ * @param answer the answer so far, which only an amendment can ask about
  */
-record EndedAttempt(Facts facts, Writes writes, int nextRule) {
+record EndedAttempt(Facts facts, Writes writes, Decision answer) {
+    EndedAttempt answered(Decision decision) {
+        return new EndedAttempt(facts, writes, decision);
+    }
+
     boolean has(Circumstance circumstance) {
         return facts.has(circumstance);
     }
@@ -125,22 +129,17 @@ record EndedAttempt(Facts facts, Writes writes, int nextRule) {
         return has(Circumstance.RESUMED) && !has(Circumstance.EXPLAINED) && !isGlobalRollback() && !isGlobalUndecided();
     }
 
-    /** Returns the answer of the rules below the one that asks. */
-    Decision otherwise() {
-        return AttemptRules.decideFrom(nextRule, facts, writes);
-    }
-
     boolean wouldBeFinal() {
-        Action action = otherwise().action();
+        Action action = answer.action();
         return action == Action.STORE || action == Action.REPORT_COMMIT;
     }
 
     boolean wouldFree() {
-        return otherwise().action() == Action.FREE;
+        return answer.action() == Action.FREE;
     }
 
     boolean wouldAskEngine() {
-        return otherwise().certainty() == Certainty.UNLISTED;
+        return answer.certainty() == Certainty.UNLISTED;
     }
 
     /** After a global rollback, the engine frees every key that is not held, stored or refused by a list. */
@@ -149,16 +148,11 @@ record EndedAttempt(Facts facts, Writes writes, int nextRule) {
     }
 
     private boolean wouldBeUnknown() {
-        return otherwise().certainty() == Certainty.UNKNOWN || wouldAskEngine() && is(Declaration.UNKNOWN);
+        return answer.certainty() == Certainty.UNKNOWN || wouldAskEngine() && is(Declaration.UNKNOWN);
     }
 
     /** The engine frees a prepared record after a rollback, even one with a refusal. */
     boolean mayOutlastRollback() {
-        return wouldBeUnknown() || has(Circumstance.PREPARED) && otherwise().certainty() == Certainty.REJECTED;
-    }
-
-    boolean wouldBeUnknownIfUnwatched() {
-        Facts unlisted = facts.with(Circumstance.LISTED, false);
-        return AttemptRules.decideFrom(nextRule, unlisted, Writes.UNWATCHED).certainty() == Certainty.UNKNOWN;
+        return wouldBeUnknown() || has(Circumstance.PREPARED) && answer.certainty() == Certainty.REJECTED;
     }
 }

@@ -29,6 +29,16 @@ enum Verdict {
     /** Recovery decides, once the global transaction has ended. */
     LEAVE_OPEN;
 
+    /** The engine's settings say what follows an evident end. It also applies a list itself, and words its answer. */
+    Decision forReason(EndedAttempt attempt, Reason reason) {
+        Certainty certainty = certainty(attempt);
+        if (reason == Reason.EVIDENT) {
+            return new Decision(Action.of(certainty), certainty, reason);
+        }
+        return reason == Reason.DECLARATION && attempt.has(Circumstance.LISTED)
+                ? new Decision(Action.of(certainty), Certainty.UNLISTED, reason) : given(attempt, reason);
+    }
+
     Decision given(EndedAttempt attempt, Reason reason) {
         Certainty certainty = certainty(attempt);
         Action action = switch (this) {
@@ -41,19 +51,6 @@ enum Verdict {
         return new Decision(action, certainty, reason);
     }
 
-    /** The engine's own settings say what follows an evident end. */
-    Decision evident(EndedAttempt attempt) {
-        Certainty certainty = certainty(attempt);
-        return new Decision(Action.of(certainty), certainty, Reason.EVIDENT);
-    }
-
-    /** The engine applies a list itself, and words its answer by it. */
-    Decision declared(EndedAttempt attempt) {
-        return attempt.has(Circumstance.LISTED)
-                ? new Decision(Action.of(certainty(attempt)), Certainty.UNLISTED, Reason.DECLARATION)
-                : given(attempt, Reason.DECLARATION);
-    }
-
     private Certainty certainty(EndedAttempt attempt) {
         return switch (this) {
             case FREE -> Certainty.NOT_EXECUTED;
@@ -61,7 +58,7 @@ enum Verdict {
             case STORE_REFUSAL -> Certainty.REJECTED;
             case UNKNOWN -> Certainty.UNKNOWN;
             case ASK_ENGINE -> Certainty.UNLISTED;
-            case HOLD, LEAVE_OPEN -> attempt.otherwise().certainty();
+            case HOLD, LEAVE_OPEN -> attempt.answer().certainty();
             case AS_DECLARED -> switch (attempt.facts().declaration()) {
                 case RETRY, MARKED_NOT_EXECUTED -> Certainty.NOT_EXECUTED;
                 case REFUSAL -> Certainty.REJECTED;
