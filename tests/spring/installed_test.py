@@ -19,7 +19,7 @@ import urllib.request
 import zipfile
 from pathlib import Path
 
-from linkage import listener_fields, missing_references
+from linkage import private_fields, missing_references
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tools"))
 from packages.starter import share_downloads
@@ -266,12 +266,13 @@ class Installed(unittest.TestCase):
             with self.subTest(versions):
                 self.assertEqual(missing_references([starter, crash_test], *versions, self.folder), unused)
 
-    def test_the_oldest_and_the_newest_broker_libraries_have_the_private_fields(self):
+    def test_the_oldest_and_the_newest_libraries_have_the_private_fields(self):
         starter, = (self.work / "repository/io/nebis/nebis-spring-boot-starter").glob("*/*[0-9].jar")
         for versions in (OLDEST_BOOT, OLDEST_ROCKETMQ), (BOOT_4, NEWEST_ROCKETMQ):
             with self.subTest(versions):
-                self.assertLessEqual({"KafkaFields.RECOVERER", "RabbitFields.PREFETCH", "RocketMqFields.RPC_HOOK"},
-                                     set(listener_fields(starter, *versions, self.folder)))
+                self.assertLessEqual({"KafkaFields.RECOVERER", "RabbitFields.PREFETCH", "RocketMqFields.RPC_HOOK",
+                                      "SpringFields.TASK_DECORATOR", "SpringFields.REST_FACTORY"},
+                                     set(private_fields(starter, *versions, self.folder)))
 
     def test_the_jar_lists_what_it_bundles(self):
         jar, = self.work.glob("repository/io/nebis/nebis-spring-boot-starter/*/*.jar")

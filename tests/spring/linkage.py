@@ -82,8 +82,8 @@ def libraries(boot_version: str, folder: Path, rocketmq_version: str) -> list[st
     return (folder / boot_version).read_text().split(os.pathsep)
 
 
-def listener_fields(starter: Path, boot_version: str, rocketmq_version: str, folder: Path) -> list[str]:
-    """Returns the private names of the brokers' libraries that the starter uses. Fails if these versions lack one."""
+def private_fields(starter: Path, boot_version: str, rocketmq_version: str, folder: Path) -> list[str]:
+    """Returns the private names of other libraries that the starter uses. Fails if these versions lack one."""
     check = ROOT / "bindings/java/starter/src/test/java/io/nebis/spring/listener/FieldCheck.java"
     path = os.pathsep.join([str(folder), str(starter), *libraries(boot_version, folder, rocketmq_version)])
     subprocess.run(["javac", "-proc:none", "-cp", path, "-d", folder, check], check=True)

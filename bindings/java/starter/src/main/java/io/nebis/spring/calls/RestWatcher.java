@@ -3,6 +3,7 @@ package io.nebis.spring.calls;
 
 import io.nebis.spring.support.EffectScope;
 import io.nebis.spring.support.Mocks;
+import io.nebis.spring.support.SpringFields;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.lang.reflect.Method;
@@ -19,7 +20,6 @@ import org.aopalliance.intercept.MethodInvocation;
 import org.springframework.aop.framework.Advised;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.aop.support.AopUtils;
-import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.http.HttpMethod;
 import org.springframework.http.StreamingHttpOutputMessage.Body;
@@ -63,12 +63,12 @@ final class RestWatcher implements BeanPostProcessor {
     /** Changes a client or a builder in place, unless it is watched. Returns false for any other object. */
     static boolean watch(Object object) {
         if (object instanceof RestTemplate template && !Mocks.isMock(object)) {
-            if (new DirectFieldAccessor(template).getPropertyValue("requestFactory")
-                    instanceof ClientHttpRequestFactory own && !isWatched(own)) {
+            if (SpringFields.TEMPLATE_FACTORY.get(template) instanceof ClientHttpRequestFactory own
+                    && !isWatched(own)) {
                 template.setRequestFactory(watched(own));
             }
         } else if (object instanceof RestClient && isSprings(object)) {
-            watchClient(new DirectFieldAccessor(object));
+            watchClient(object);
         } else if (object instanceof RestClient.Builder builder && isSprings(object)) {
             if (WATCHED_BUILDERS.add(builder)) {
                 builder.defaultRequest(request -> request.httpRequest(ChangingCalls::before));
@@ -84,13 +84,12 @@ final class RestWatcher implements BeanPostProcessor {
     }
 
     /** Its builder serves {@code mutate()}. */
-    private static void watchClient(DirectFieldAccessor client) {
-        if (client.getPropertyValue("clientRequestFactory") instanceof ClientHttpRequestFactory own
-                && !isWatched(own)) {
+    private static void watchClient(Object client) {
+        if (SpringFields.REST_FACTORY.get(client) instanceof ClientHttpRequestFactory own && !isWatched(own)) {
             ClientHttpRequestFactory factory = watched(own);
-            client.setPropertyValue("clientRequestFactory", factory);
-            client.setPropertyValue("interceptingRequestFactory", null);
-            ((RestClient.Builder) client.getPropertyValue("builder")).requestFactory(factory);
+            SpringFields.REST_FACTORY.set(client, factory);
+            SpringFields.REST_INTERCEPTING_FACTORY.set(client, null);
+            ((RestClient.Builder) SpringFields.REST_BUILDER.get(client)).requestFactory(factory);
         }
     }
 

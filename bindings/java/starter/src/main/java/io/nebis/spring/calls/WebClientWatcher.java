@@ -5,9 +5,9 @@ import io.nebis.spring.IdempotentContext;
 import io.nebis.spring.support.CallingAttempt;
 import io.nebis.spring.support.EffectScope;
 import io.nebis.spring.support.Mocks;
+import io.nebis.spring.support.SpringFields;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.reactivestreams.Publisher;
-import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.core.io.buffer.DataBuffer;
 import org.springframework.http.client.reactive.ClientHttpRequest;
@@ -65,9 +65,8 @@ public final class WebClientWatcher implements BeanPostProcessor {
                 || Mocks.isMock(object)) {
             return false;
         }
-        DirectFieldAccessor client = new DirectFieldAccessor(object);
-        if (addFilter((WebClient.Builder) client.getPropertyValue("builder"))) { // that one serves mutate()
-            client.setPropertyValue("filterFunctions", client.getPropertyValue("filterFunctions")
+        if (addFilter((WebClient.Builder) SpringFields.WEB_BUILDER.get(object))) { // that one serves mutate()
+            SpringFields.WEB_FILTERS.set(object, SpringFields.WEB_FILTERS.get(object)
                     instanceof ExchangeFilterFunction own ? FILTER.andThen(own) : FILTER);
         }
         return true;

@@ -9,7 +9,6 @@ import io.nebis.jni.Outcome;
 import io.nebis.jni.Result;
 import io.nebis.jni.Statement;
 import io.nebis.spring.IdempotentException;
-import io.nebis.spring.NotExecutedException;
 import io.nebis.spring.core.AttemptEnd;
 import io.nebis.spring.core.DecidedEnd;
 import io.nebis.spring.core.Execution;
@@ -38,6 +37,7 @@ final class AtomicAttempt {
     private final Execution execution;
     private final DeclaredTransaction transaction;
     private final Database database;
+    private final RecordTransaction own;
     /** Null with {@code claim: before}. */
     private final InsideClaim claim;
     private RecordState state = RecordState.CLAIMED;
@@ -51,6 +51,7 @@ final class AtomicAttempt {
         this.execution = execution;
         this.transaction = transaction;
         this.database = database;
+        own = new RecordTransaction(execution, database);
         claim = claimsInside ? new InsideClaim(execution, database) : null;
     }
 
@@ -67,8 +68,7 @@ final class AtomicAttempt {
                 separate.attempt().endWithFailure(failure);
                 throw failure;
             }
-            end(() -> state.failure() == null ? execution.failure(failure)
-                    : execution.evident(Circumstance.RECORD_NOT_WRITTEN, rolledBack()));
+            end(() -> state.failure() == null ? execution.failure(failure) : own.withoutRecord());
             keepFailureOfCommit();
             throw failure;
         }
@@ -226,20 +226,15 @@ final class AtomicAttempt {
 
     private TransactionStatus checkTransaction() {
         if (state.isPrepared()) {
-            // Retry advice between Nebis and the transaction leads here after a commit that failed or had an exception.
-            throw new IdempotentException(describe("may have committed, so it cannot be retried within this call. "
-                    + "Move the retry advice to a method of another bean that calls this one."));
+            throw own.mayHaveCommitted();
         }
         state = RecordState.CLAIMED;
-        TransactionStatus status = DeferredWrites.currentStatus();
-        if (status == null || !database.isInTransaction()) {
-            throw refusal("is not running in a transaction of its DataSource. Use proxy-based transaction management "
-                    + "with synchronization");
+        TransactionStatus status = own.current();
+        if (status == null) {
+            throw refusal(RecordTransaction.MISSING);
         }
         if (status == failed) {
-            // Spring would roll it back in silence, and the caller would get the second try's value.
-            throw new IdempotentException(describe("was retried inside its failed transaction. Give the retry advice "
-                    + "@Order(2000), so that each try has its own transaction."));
+            throw new IdempotentException(own.describe(RecordTransaction.REUSED));
         }
         if (!status.isNewTransaction()) {
             checkCallersTransaction();
@@ -303,7 +298,7 @@ final class AtomicAttempt {
         }
         NativeException refused = leaveTransaction();
         if (refused != null) {
-            state = new Refused(notExecuted(refused));
+            state = new Refused(own.refused(refused));
             throw state.failure();
         }
         finishSeparately();
@@ -354,11 +349,10 @@ final class AtomicAttempt {
         try {
             Statement statement = execution.call().prepareAtomic(result);
             if (statement != null && !runFinish(statement)) {
-                String problem = describe("was rolled back, because it no longer owns its record");
-                state = new Unwritten(new NotExecutedException(problem), true);
+                state = new Unwritten(own.fencedOff(), true);
             }
         } catch (NativeException refused) {
-            state = new Unwritten(notExecuted(refused), false);
+            state = new Unwritten(own.refused(refused), false);
         } catch (RuntimeException failure) {
             state = new Unwritten(failure, false);
         }
@@ -436,26 +430,14 @@ final class AtomicAttempt {
             return;
         }
         // The engine ignores the result of an undecided transaction. A hold cannot replace a record that has committed.
-        Result failure = execution.afterFailedCommit(rolledBack());
+        Result failure = execution.afterFailedCommit(RecordTransaction.rolledBack());
         boolean holds = failure.certainty() == Certainty.UNKNOWN;
         execution.call().endTransaction(holds ? Ending.ROLLED_BACK : ending, failure);
     }
 
-    private static Result rolledBack() {
-        return Result.failed(Certainty.NOT_EXECUTED, "the transaction was rolled back");
-    }
-
     private RuntimeException refusal(String problem) {
-        String message = describe(problem + ", or set `mode: execute`.");
+        String message = own.describe(problem + ", or set `mode: execute`.");
         state = new Refused(new IdempotentException("misconfigured", message, 0, null, null));
         return state.failure();
-    }
-
-    private NotExecutedException notExecuted(NativeException refused) {
-        return new NotExecutedException(describe("was rolled back: " + refused.getMessage()), refused);
-    }
-
-    private String describe(String what) {
-        return "operation '" + execution.method().name() + "' " + what;
     }
 }

@@ -6,7 +6,6 @@ import io.nebis.jni.Ending;
 import io.nebis.jni.NativeException;
 import io.nebis.jni.Result;
 import io.nebis.jni.Statement;
-import io.nebis.spring.IdempotentException;
 import io.nebis.spring.NotExecutedException;
 import io.nebis.spring.core.AttemptEnd;
 import io.nebis.spring.core.Execution;
@@ -33,6 +32,7 @@ final class StepsAttempt {
     private final Execution execution;
     private final DeclaredTransaction transaction;
     private final Database database;
+    private final RecordTransaction own;
     private final Effects effects;
     private final StepGuard steps;
     /** The method's latest run, or null. Retry advice gives each run its own transaction. */
@@ -42,6 +42,7 @@ final class StepsAttempt {
         this.execution = execution;
         transaction = plan.transaction();
         database = plan.database();
+        own = new RecordTransaction(execution, database);
         effects = execution.effects().orElseThrow();
         steps = new StepGuard(execution, plan);
         execution.calledSteps().runIn(steps);
@@ -75,16 +76,14 @@ final class StepsAttempt {
 
     private TransactionStatus checkTransaction() {
         if (run != null && run.watch.ending() == null) {
-            throw steps.misconfigured("was retried inside its failed transaction. Give the retry advice @Order(2000), "
-                    + "so that each try has its own transaction.");
+            throw steps.misconfigured(RecordTransaction.REUSED);
         }
         if (run != null) {
             prepareRepeat();
         }
-        TransactionStatus status = DeferredWrites.currentStatus();
-        if (status == null || !database.isInTransaction()) {
-            throw steps.misconfigured("is not running in a transaction of its DataSource. Use proxy-based transaction "
-                    + "management with synchronization.");
+        TransactionStatus status = own.current();
+        if (status == null) {
+            throw steps.misconfigured(RecordTransaction.MISSING + ".");
         }
         if (!status.isNewTransaction() || DynamicTransactions.current() != null || GlobalWrites.transaction() != null) {
             throw steps.misconfigured("has steps, and is called inside a transaction whose other rows a resumed "
@@ -96,13 +95,12 @@ final class StepsAttempt {
     private void prepareRepeat() {
         steps.checkNoWriteOfStep();
         if (run.ending() == Ending.UNDECIDED) {
-            throw new IdempotentException(describe("may have committed, so it cannot be retried within this call. "
-                    + "Move the retry advice to a method of another bean that calls this one."));
+            throw own.mayHaveCommitted();
         }
         try {
             execution.call().repeatTransaction();
         } catch (NativeException refused) {
-            throw new NotExecutedException(describe("cannot be retried within this call: " + refused.getMessage()),
+            throw new NotExecutedException(own.describe("cannot be retried within this call: " + refused.getMessage()),
                     refused);
         }
     }
@@ -114,8 +112,7 @@ final class StepsAttempt {
     private void endWithFailure(Throwable failure) {
         steps.close();
         if (run != null && run.objection != null) {
-            end(() -> decide(execution.evident(Circumstance.RECORD_NOT_WRITTEN,
-                    Result.failed(Certainty.NOT_EXECUTED, "the transaction was rolled back"))));
+            end(() -> decide(own.withoutRecord()));
             return;
         }
         AttemptEnd failed = execution.failure(failure);
@@ -151,10 +148,6 @@ final class StepsAttempt {
 
     private Result decide(AttemptEnd end) {
         return execution.decide(end).result();
-    }
-
-    private String describe(String what) {
-        return "operation '" + execution.method().name() + "' " + what;
     }
 
     /** The method in one transaction. It registers after the method's own callbacks, and so runs after them. */
@@ -222,7 +215,8 @@ final class StepsAttempt {
             steps.close();
             steps.checkNoWriteOfStep();
             if (status.isRollbackOnly()) {
-                throw new UnexpectedRollbackException(describe("was marked for a rollback by one of its callbacks"));
+                throw new UnexpectedRollbackException(
+                        own.describe("was marked for a rollback by one of its callbacks"));
             }
             // JPA assigns ids and versions when it flushes, and they belong in the stored response.
             status.flush();
@@ -264,18 +258,17 @@ final class StepsAttempt {
         private void writeRecord(Result result) {
             try {
                 if (result.certainty() != Certainty.DONE) {
-                    throw new NotExecutedException(describe("was rolled back, because its result asks for a retry"));
+                    throw new NotExecutedException(
+                            own.describe("was rolled back, because its result asks for a retry"));
                 }
                 Statement statement = execution.call().prepare(result);
                 isFencedOff = statement != null && !database.finish(statement);
                 if (isFencedOff) {
-                    throw new NotExecutedException(describe("was rolled back, because it no longer owns its record"));
+                    throw own.fencedOff();
                 }
                 hasRecord = true;
             } catch (RuntimeException failure) {
-                objection = failure instanceof NativeException refused
-                        ? new NotExecutedException(describe("was rolled back: " + refused.getMessage()), refused)
-                        : failure;
+                objection = failure instanceof NativeException refused ? own.refused(refused) : failure;
                 throw objection;
             }
         }

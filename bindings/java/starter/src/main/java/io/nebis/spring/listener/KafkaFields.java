@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.listener;
 
+import io.nebis.spring.support.PrivateField;
+
 /** The private fields of Spring Kafka that Nebis uses. */
 final class KafkaFields {
     private static final String PACKAGE = "org.springframework.kafka.listener.";

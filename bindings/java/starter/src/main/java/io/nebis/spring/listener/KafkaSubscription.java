@@ -4,6 +4,7 @@ package io.nebis.spring.listener;
 import io.nebis.jni.BrokerMessage;
 import io.nebis.jni.Header;
 import io.nebis.jni.NativeConsumer;
+import io.nebis.spring.support.PrivateField;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HashMap;

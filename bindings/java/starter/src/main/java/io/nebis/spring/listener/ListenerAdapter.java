@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.listener;
 
+import io.nebis.spring.support.PrivateField;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

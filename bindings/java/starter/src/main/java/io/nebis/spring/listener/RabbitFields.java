@@ -2,6 +2,7 @@
 package io.nebis.spring.listener;
 
 import com.rabbitmq.client.Channel;
+import io.nebis.spring.support.PrivateField;
 import java.lang.reflect.Method;
 import java.util.List;
 import org.springframework.amqp.rabbit.listener.AbstractMessageListenerContainer;

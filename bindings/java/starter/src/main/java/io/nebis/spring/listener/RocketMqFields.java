@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.listener;
 
+import io.nebis.spring.support.PrivateField;
+
 /** The private fields of RocketMQ's client and its Spring starter that Nebis uses. */
 final class RocketMqFields {
     private static final String CONTAINER = "org.apache.rocketmq.spring.support.DefaultRocketMQListenerContainer";

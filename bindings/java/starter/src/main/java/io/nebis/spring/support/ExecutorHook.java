@@ -11,7 +11,6 @@ import java.util.concurrent.PriorityBlockingQueue;
 import java.util.concurrent.RejectedExecutionHandler;
 import java.util.concurrent.ThreadPoolExecutor;
 import org.springframework.aop.Advisor;
-import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.core.PriorityOrdered;
@@ -20,7 +19,6 @@ import org.springframework.core.task.TaskDecorator;
 import org.springframework.core.task.TaskExecutor;
 import org.springframework.core.task.support.TaskExecutorAdapter;
 import org.springframework.scheduling.TaskScheduler;
-import org.springframework.scheduling.annotation.AsyncAnnotationBeanPostProcessor;
 import org.springframework.scheduling.concurrent.ConcurrentTaskExecutor;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskExecutor;
 import org.springframework.util.function.SingletonSupplier;
@@ -33,8 +31,6 @@ import org.springframework.util.function.SingletonSupplier;
  * submitting thread. Schedulers are left alone, because their tasks repeat long after that thread's work has ended.
  */
 public final class ExecutorHook implements BeanPostProcessor, SmartInitializingSingleton, PriorityOrdered {
-    private static final String DECORATOR = "taskDecorator";
-    private static final String DEFAULT_EXECUTOR = "defaultExecutor";
     private static final Set<String> TASK_CALLBACKS = Set.of("beforeExecute", "afterExecute");
 
     private final List<TaskDecorator> contexts;
@@ -60,7 +56,7 @@ public final class ExecutorHook implements BeanPostProcessor, SmartInitializingS
 
     @Override
     public Object postProcessAfterInitialization(Object bean, String name) {
-        if (bean instanceof AsyncAnnotationBeanPostProcessor && field(bean, "advisor") instanceof Advisor async) {
+        if (SpringFields.ASYNC_ADVISOR.get(bean) instanceof Advisor async) {
             hookDefaultExecutor(async.getAdvice());
         } else if (hook(bean) && !started) {
             hookedAtStart.add(bean);
@@ -78,8 +74,8 @@ public final class ExecutorHook implements BeanPostProcessor, SmartInitializingS
 
     /** The executor of an {@code AsyncConfigurer} is often no bean. Spring asks for it at the first call. */
     private void hookDefaultExecutor(Object advice) {
-        if (field(advice, DEFAULT_EXECUTOR) instanceof SingletonSupplier<?> configured) {
-            new DirectFieldAccessor(advice).setPropertyValue(DEFAULT_EXECUTOR, SingletonSupplier.of(() -> {
+        if (SpringFields.ASYNC_EXECUTOR.get(advice) instanceof SingletonSupplier<?> configured) {
+            SpringFields.ASYNC_EXECUTOR.set(advice, SingletonSupplier.of(() -> {
                 Object executor = configured.get();
                 hook(executor);
                 return executor;
@@ -92,22 +88,20 @@ public final class ExecutorHook implements BeanPostProcessor, SmartInitializingS
             return false;
         }
         if (executor instanceof ConcurrentTaskExecutor) {
-            return hook(field(executor, "adaptedExecutor"));
+            return hook(SpringFields.ADAPTER_OF_EXECUTOR.get(executor));
         }
-        Object threads;
-        if (executor instanceof ThreadPoolTaskExecutor) {
-            threads = field(executor, "threadPoolExecutor");
-        } else if (executor instanceof TaskExecutorAdapter) {
-            threads = field(executor, "concurrentExecutor");
-        } else {
-            threads = executor instanceof SimpleAsyncTaskExecutor ? executor : null;
-        }
+        Object threads = switch (executor) {
+            case ThreadPoolTaskExecutor pool -> SpringFields.THREADS_OF_POOL.get(pool);
+            case TaskExecutorAdapter adapter -> SpringFields.THREADS_OF_ADAPTER.get(adapter);
+            case SimpleAsyncTaskExecutor simple -> simple;
+            default -> null;
+        };
         if (threads == null || inspectsTasks(executor) || inspectsTasks(threads)) {
             return false;
         }
-        TaskDecorator own = (TaskDecorator) field(executor, DECORATOR);
+        TaskDecorator own = (TaskDecorator) SpringFields.TASK_DECORATOR.get(executor);
         if (!(own instanceof Decorator)) {
-            new DirectFieldAccessor(executor).setPropertyValue(DECORATOR, new Decorator(own, contexts));
+            SpringFields.TASK_DECORATOR.set(executor, new Decorator(own, contexts));
         }
         if (threads instanceof ThreadPoolExecutor pool && !(pool.getRejectedExecutionHandler() instanceof Rejections)) {
             pool.setRejectedExecutionHandler(new Rejections(pool.getRejectedExecutionHandler()));
@@ -122,12 +116,6 @@ public final class ExecutorHook implements BeanPostProcessor, SmartInitializingS
                         .filter(type -> !type.getName().matches("(java|org\\.springframework)\\..*"))
                         .flatMap(type -> Arrays.stream(type.getDeclaredMethods()))
                         .anyMatch(method -> TASK_CALLBACKS.contains(method.getName()));
-    }
-
-    /** Spring's executors have no getters for these. Returns null if there is no such field. */
-    private static Object field(Object executor, String name) {
-        DirectFieldAccessor fields = new DirectFieldAccessor(executor);
-        return fields.isReadableProperty(name) ? fields.getPropertyValue(name) : null;
     }
 
     private static void drop(Runnable task) {

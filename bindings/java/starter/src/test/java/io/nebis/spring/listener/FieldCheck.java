@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.listener;
 
+import io.nebis.spring.support.PrivateField;
+import io.nebis.spring.support.SpringFields;
 import java.lang.reflect.Field;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Looks up every private name that the listeners use. tests/spring/installed_test.py runs it with other versions. */
+/** Looks up every private name that the starter uses. tests/spring/installed_test.py runs it with other versions. */
 final class FieldCheck {
     private FieldCheck() { }
 
@@ -16,11 +18,12 @@ final class FieldCheck {
     /** Returns the names of the constants, or throws for one that the libraries lack. */
     static List<String> find() throws IllegalAccessException {
         List<String> found = new ArrayList<>();
-        for (Class<?> broker : List.of(KafkaFields.class, RabbitFields.class, RocketMqFields.class)) {
-            for (Field constant : broker.getDeclaredFields()) {
+        for (Class<?> fields : List.of(KafkaFields.class, RabbitFields.class, RocketMqFields.class,
+                SpringFields.class)) {
+            for (Field constant : fields.getDeclaredFields()) {
                 if (constant.getType() == PrivateField.class) {
                     ((PrivateField) constant.get(null)).get(null);
-                    found.add(broker.getSimpleName() + "." + constant.getName());
+                    found.add(fields.getSimpleName() + "." + constant.getName());
                 }
             }
         }

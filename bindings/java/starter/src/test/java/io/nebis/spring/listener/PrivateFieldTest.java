@@ -4,6 +4,7 @@ package io.nebis.spring.listener;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.nebis.spring.support.PrivateField;
 import org.junit.jupiter.api.Test;
 
 class PrivateFieldTest {
@@ -24,7 +25,8 @@ class PrivateFieldTest {
     @Test
     void theLibrariesHaveAllFields() throws IllegalAccessException {
         assertThat(FieldCheck.find()).contains("KafkaFields.RECOVERER", "RabbitFields.PREFETCH",
-                "RocketMqFields.RPC_HOOK", "invokeListener");
+                "RocketMqFields.RPC_HOOK", "SpringFields.TASK_DECORATOR", "SpringFields.REST_FACTORY",
+                "invokeListener");
     }
 
     @Test

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.nebis.spring.listener;
+package io.nebis.spring.support;
 
 import io.nebis.spring.boot.NebisStartupException;
 import java.lang.reflect.Field;
@@ -12,8 +12,8 @@ import org.springframework.util.ReflectionUtils;
 import org.springframework.util.StringUtils;
 import org.springframework.util.function.SingletonSupplier;
 
-/** A field of a broker's library that has no public getter. Its use fails if this version of the library lacks it. */
-final class PrivateField {
+/** A field of another library that has no public getter. Its use fails if this version of the library lacks it. */
+public final class PrivateField {
     private static final ClassLoader LOADER = PrivateField.class.getClassLoader();
 
     private final String name;
@@ -28,28 +28,28 @@ final class PrivateField {
     }
 
     /** {@code owners} are the names that the class has in different versions. It may inherit the field. */
-    static PrivateField of(String name, String... owners) {
+    public static PrivateField of(String name, String... owners) {
         return new PrivateField(name, Arrays.asList(owners), false);
     }
 
     /** For a property that only some versions have. Its field may be missing only if its setter is missing too. */
-    static PrivateField ofOptionalProperty(String name, String owner) {
+    public static PrivateField ofOptionalProperty(String name, String owner) {
         return new PrivateField(name, List.of(owner), true);
     }
 
-    static NebisStartupException unsupported(String owner, String member) {
+    public static NebisStartupException unsupported(String owner, String member) {
         return new NebisStartupException("Nebis does not support this version of " + owner + ", because it has no "
                 + member + ".", "Upgrade Nebis, or use a version of the library that docs/spring/integrations.md "
                 + "names.");
     }
 
     /** Returns null if the object is null or of another class, such as the application's own implementation. */
-    Object get(Object target) {
+    public Object get(Object target) {
         Field field = fieldOf(target);
         return field == null ? null : ReflectionUtils.getField(field, target);
     }
 
-    void set(Object target, Object value) {
+    public void set(Object target, Object value) {
         ReflectionUtils.setField(fieldOf(target), target, value);
     }
 
