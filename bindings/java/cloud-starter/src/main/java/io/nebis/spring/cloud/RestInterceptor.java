@@ -19,7 +19,7 @@ import org.springframework.util.ReflectionUtils;
 
 /** Protects the calls of RestClient and RestTemplate. It runs first, so it sees the service id. */
 final class RestInterceptor implements ClientHttpRequestInterceptor, Ordered {
-    private static final ThreadLocal<WithKey> RESENDING = new ThreadLocal<>();
+    private static final ScopedValue<WithKey> RESENDING = ScopedValue.newInstance();
 
     private final Services services;
 
@@ -80,22 +80,14 @@ final class RestInterceptor implements ClientHttpRequestInterceptor, Ordered {
     public ClientHttpResponse intercept(HttpRequest request, byte[] body, ClientHttpRequestExecution execution)
             throws IOException {
         Destination destination = services.find(null, request.getMethod().name(), request.getURI().toString());
-        if (destination == null) {
-            return execution.execute(request, body);
-        }
-        Runnable restore = ChangingCalls.alreadyReported();
-        try {
-            return send(destination, request, body, execution);
-        } finally {
-            restore.run();
-        }
+        return destination == null ? execution.execute(request, body)
+                : ChangingCalls.sendReported(() -> send(destination, request, body, execution));
     }
 
     private static ClientHttpResponse send(Destination destination, HttpRequest request, byte[] body,
             ClientHttpRequestExecution execution) throws IOException {
-        WithKey resent = RESENDING.get();
-        if (resent != null && resent.getRequest() == request) {
-            return execution.execute(resent, body);
+        if (RESENDING.isBound() && RESENDING.get().getRequest() == request) {
+            return execution.execute(RESENDING.get(), body);
         }
         HttpHeaders headers = request.getHeaders();
         Call call = new Call(destination, Origin.current(), headers::getFirst);
@@ -130,12 +122,8 @@ final class RestInterceptor implements ClientHttpRequestInterceptor, Ordered {
         if (restart == null || !restart.trySetAccessible()) {
             return execution.execute(keyed, body);
         }
-        RESENDING.set(keyed);
-        try {
-            return (ClientHttpResponse) ReflectionUtils.invokeMethod(restart, request, request.getHeaders(), body);
-        } finally {
-            RESENDING.remove();
-        }
+        return (ClientHttpResponse) ScopedValue.where(RESENDING, keyed)
+                .call(() -> ReflectionUtils.invokeMethod(restart, request, request.getHeaders(), body));
     }
 
     private static BlockingExchange.Received<ClientHttpResponse> peek(ClientHttpResponse response) throws IOException {

@@ -9,6 +9,7 @@ import io.nebis.spring.support.CurrentAttempt;
 import io.nebis.spring.web.CurrentRequest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.ScopedValue.CallableOp;
 import java.net.ConnectException;
 import java.net.SocketTimeoutException;
 import java.sql.Connection;
@@ -26,14 +27,10 @@ final class Probes implements CrashHooks {
     /** How long the first of several concurrent copies waits in its method. The others may be waiting for it. */
     private static final long OVERLAP_MILLIS = 200;
 
-    interface Work<T, E extends Throwable> {
-        T run() throws E;
-    }
-
     final SourceLines lines;
     /** The newest first. A dead attempt stays here during its retry. */
     final Deque<Attempt> attempts = new ConcurrentLinkedDeque<>();
-    private final ThreadLocal<RequestThread> current = new ThreadLocal<>();
+    private final ScopedValue<RequestThread> current = ScopedValue.newInstance();
 
     Probes(SourceLines lines) {
         this.lines = lines;
@@ -41,20 +38,18 @@ final class Probes implements CrashHooks {
 
     /** Returns null unless this thread works for an attempt. */
     RequestThread thread() {
-        return current.get();
+        return current.isBound() ? current.get() : null;
     }
 
-    <T, E extends Throwable> T runFor(Attempt attempt, Work<T, E> work) throws E {
+    <T, E extends Throwable> T runFor(Attempt attempt, CallableOp<T, E> work) throws E {
         if (thread() != null) {
-            return work.run();
+            return work.call();
         }
         RequestThread thread = new RequestThread(attempt);
         attempt.threads.add(thread);
-        current.set(thread);
         try {
-            return work.run();
+            return ScopedValue.where(current, thread).call(work);
         } finally {
-            current.remove();
             attempt.threads.remove(thread);
         }
     }
@@ -72,19 +67,19 @@ final class Probes implements CrashHooks {
         return reach(kind, subject, isCall ? "" : subject.replaceAll("\\d", ""), lines.ofCaller(!isCall));
     }
 
-    <T, E extends Throwable> T withoutPoints(Work<T, E> work) throws E {
+    <T, E extends Throwable> T withoutPoints(CallableOp<T, E> work) throws E {
         thread().isInProbe = true;
         try {
-            return work.run();
+            return work.call();
         } finally {
             thread().isInProbe = false;
         }
     }
 
     /** Makes a call to another system, which may be refused or lose its reply. */
-    <T, E extends Throwable> T call(String name, Work<T, E> call, Function<IOException, E> asFailure) throws E {
+    <T, E extends Throwable> T call(String name, CallableOp<T, E> call, Function<IOException, E> asFailure) throws E {
         if (!isProbing()) {
-            return call.run();
+            return call.call();
         }
         if (reach(Point.Kind.BEFORE_CALL, name)) {
             throw asFailure.apply(new ConnectException(INJECTED));
@@ -97,7 +92,8 @@ final class Probes implements CrashHooks {
     }
 
     /** The same for a client that may send several requests in one call. */
-    <T, E extends Throwable> T opaqueCall(String name, Work<T, E> call, Function<IOException, E> asFailure) throws E {
+    <T, E extends Throwable> T opaqueCall(String name, CallableOp<T, E> call, Function<IOException, E> asFailure)
+            throws E {
         if (isProbing()) {
             thread().attempt.opaqueCalls.add(name);
         }

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.test;
 
-import java.io.IOException;
-import java.io.InputStream;
+import io.nebis.spring.checks.ByteCode;
+import java.lang.classfile.Attributes;
+import java.lang.classfile.ClassModel;
+import java.lang.classfile.instruction.LineNumber;
 import java.lang.reflect.Method;
 import java.security.CodeSource;
 import java.util.Arrays;
@@ -13,12 +15,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
-import org.springframework.asm.ClassReader;
-import org.springframework.asm.ClassVisitor;
-import org.springframework.asm.Label;
-import org.springframework.asm.MethodVisitor;
-import org.springframework.asm.SpringAsmInfo;
-import org.springframework.asm.Type;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfigurationPackages;
 import org.springframework.util.ClassUtils;
@@ -32,37 +28,16 @@ final class SourceLines {
     private final Set<CodeSource> applicationCode = ConcurrentHashMap.newKeySet();
     private final Map<Method, MethodLines> methods = new ConcurrentHashMap<>();
 
-    /** Reads the debug information of one method. */
-    private static final class MethodLines extends ClassVisitor {
-        private final Method method;
-        private final IntSummaryStatistics numbers = new IntSummaryStatistics();
-        private String file;
-
-        MethodLines(Method method) {
-            super(SpringAsmInfo.ASM_VERSION);
-            this.method = method;
-            Class<?> type = method.getDeclaringClass();
-            try (InputStream code = type.getResourceAsStream(ClassUtils.getClassFileName(type))) {
-                new ClassReader(code).accept(this, ClassReader.SKIP_FRAMES);
-            } catch (IOException | IllegalArgumentException generatedOrTooNew) {
-                file = null;
-            }
-        }
-
-        @Override
-        public void visitSource(String source, String debug) {
-            file = source;
-        }
-
-        @Override
-        public MethodVisitor visitMethod(int access, String name, String descriptor, String generic, String[] thrown) {
-            boolean matches = name.equals(method.getName()) && descriptor.equals(Type.getMethodDescriptor(method));
-            return !matches ? null : new MethodVisitor(api) {
-                @Override
-                public void visitLineNumber(int line, Label start) {
-                    numbers.accept(line);
-                }
-            };
+    /** The debug information of one method. {@code file} is null if there is none. */
+    private record MethodLines(String file, IntSummaryStatistics numbers) {
+        static MethodLines of(Method method) {
+            Optional<ClassModel> type = ByteCode.read(method.getDeclaringClass(), method.getDeclaringClass().getName());
+            return new MethodLines(type.flatMap(model -> model.findAttribute(Attributes.sourceFile()))
+                    .map(source -> source.sourceFile().stringValue()).orElse(null),
+                    type.stream().flatMap(model -> model.methods().stream())
+                            .filter(one -> ByteCode.signatureOf(one).equals(ByteCode.signatureOf(method)))
+                            .flatMap(one -> ByteCode.of(one).stream()).filter(LineNumber.class::isInstance)
+                            .mapToInt(element -> ((LineNumber) element).line()).summaryStatistics());
         }
 
         String line(ToIntFunction<IntSummaryStatistics> which) {
@@ -83,11 +58,11 @@ final class SourceLines {
     }
 
     String firstOf(Method method) {
-        return methods.computeIfAbsent(method, MethodLines::new).line(IntSummaryStatistics::getMin);
+        return methods.computeIfAbsent(method, MethodLines::of).line(IntSummaryStatistics::getMin);
     }
 
     String lastOf(Method method) {
-        return methods.computeIfAbsent(method, MethodLines::new).line(IntSummaryStatistics::getMax);
+        return methods.computeIfAbsent(method, MethodLines::of).line(IntSummaryStatistics::getMax);
     }
 
     /** With {@code inAdvice}, what a proxy does after its method, such as a commit, belongs to that method's end. */

@@ -3,7 +3,7 @@ package io.nebis.spring.caller;
 
 import io.nebis.spring.web.CurrentRequest;
 import io.nebis.spring.web.InboundRequest;
-import java.util.Objects;
+import java.lang.ScopedValue.CallableOp;
 
 /** What a Reactor context says about a call. Either part may be null. */
 public record ReactiveCaller(Login login, InboundRequest request) {
@@ -12,30 +12,19 @@ public record ReactiveCaller(Login login, InboundRequest request) {
     /** The context has no caller, and needs none. Like {@link #NONE}, it is compared by identity. */
     public static final ReactiveCaller JOB = new ReactiveCaller(null, null);
 
-    private static final ThreadLocal<ReactiveCaller> CURRENT = new ThreadLocal<>();
-
-    /** Code that looks for the caller on its thread. */
-    public interface Action<T, E extends Throwable> {
-        /** Runs the code. */
-        T run() throws E;
-    }
+    private static final ScopedValue<ReactiveCaller> CURRENT = ScopedValue.newInstance();
 
     /** Returns {@link #NONE} outside {@link #call}. */
     public static ReactiveCaller current() {
-        return Objects.requireNonNullElse(CURRENT.get(), NONE);
+        return CURRENT.orElse(NONE);
     }
 
     /** Runs an action with this caller on the current thread. */
-    public <T, E extends Throwable> T call(Action<T, E> action) throws E {
-        ReactiveCaller outer = CURRENT.get();
+    public <T, E extends Throwable> T call(CallableOp<T, E> action) throws E {
         boolean saToken = request != null && SaTokenLogin.bind(request.exchange());
-        InboundRequest outerRequest = CurrentRequest.bind(request);
-        CURRENT.set(this);
         try {
-            return action.run();
+            return CurrentRequest.bind(request).where(CURRENT, this).call(action);
         } finally {
-            CURRENT.set(outer);
-            CurrentRequest.bind(outerRequest);
             if (saToken) {
                 SaTokenLogin.unbind();
             }

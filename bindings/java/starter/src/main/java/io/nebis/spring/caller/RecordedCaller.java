@@ -14,27 +14,18 @@ import reactor.util.context.Context;
 public final class RecordedCaller {
     private static final boolean HAS_SECURITY = ClassUtils.isPresent(
             "org.springframework.security.core.context.SecurityContextHolder", RecordedCaller.class.getClassLoader());
-    private static final ThreadLocal<Caller> CURRENT = new ThreadLocal<>();
+    private static final ScopedValue<Caller> CURRENT = ScopedValue.newInstance();
 
     private RecordedCaller() { }
 
     /** Returns null outside {@link #run}. */
     static Caller current() {
-        return CURRENT.get();
+        return CURRENT.isBound() ? CURRENT.get() : null;
     }
 
     /** Call it on a thread of Nebis, which has no login of its own. */
     public static void run(Caller caller, Runnable work) {
-        CURRENT.set(caller);
-        try {
-            if (HAS_SECURITY) {
-                Security.run(caller.principal(), work);
-            } else {
-                work.run();
-            }
-        } finally {
-            CURRENT.remove();
-        }
+        ScopedValue.where(CURRENT, caller).run(HAS_SECURITY ? () -> Security.run(caller.principal(), work) : work);
     }
 
     /** Adds this thread's login to a Reactor context. */

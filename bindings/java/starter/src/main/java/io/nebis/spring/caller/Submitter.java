@@ -9,7 +9,7 @@ import java.util.function.Supplier;
 
 /** Who has passed a task to an executor. It is a copy, because the task may outlive the request. */
 final class Submitter {
-    private static final ThreadLocal<Submitter> CURRENT = new ThreadLocal<>();
+    private static final ScopedValue<Submitter> CURRENT = ScopedValue.newInstance();
 
     /** Only to be compared. */
     private final InboundRequest request;
@@ -49,7 +49,7 @@ final class Submitter {
      * listener's container does not, even if a request has started it.
      */
     static Submitter of(InboundRequest own) {
-        Submitter current = CURRENT.get();
+        Submitter current = CURRENT.isBound() ? CURRENT.get() : null;
         boolean applies = current != null && (own == InboundRequest.NONE || own.equals(current.request));
         return applies && !Jobs.isRunning() ? current : null;
     }
@@ -106,12 +106,6 @@ final class Submitter {
     }
 
     void run(Runnable task) {
-        Submitter outer = CURRENT.get();
-        CURRENT.set(this);
-        try {
-            task.run();
-        } finally {
-            CURRENT.set(outer);
-        }
+        ScopedValue.where(CURRENT, this).run(task);
     }
 }

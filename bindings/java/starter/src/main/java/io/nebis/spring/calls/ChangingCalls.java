@@ -5,6 +5,8 @@ import io.nebis.spring.IdempotentCalls;
 import io.nebis.spring.support.CallingAttempt;
 import io.nebis.spring.support.Causes;
 import io.nebis.spring.support.EffectScope;
+import java.io.IOException;
+import java.lang.ScopedValue.CallableOp;
 import java.net.ConnectException;
 import java.net.NoRouteToHostException;
 import java.net.SocketTimeoutException;
@@ -22,7 +24,7 @@ import org.springframework.http.HttpRequest;
 public final class ChangingCalls {
     private static final Set<String> SAFE_METHODS = Set.of("GET", "HEAD", "OPTIONS", "TRACE");
     private static final String KEY = "Idempotency-Key";
-    private static final ThreadLocal<Boolean> IS_REPORTED = new ThreadLocal<>();
+    private static final ScopedValue<Boolean> IS_REPORTED = ScopedValue.newInstance();
 
     private ChangingCalls() { }
 
@@ -35,16 +37,14 @@ public final class ChangingCalls {
         before(EffectScope.current(), EffectScope.isExempt(), method, host, hasHeader);
     }
 
-    /** The cloud starter has reported the call that this thread sends, until the result is run. */
-    public static Runnable alreadyReported() {
-        Boolean before = IS_REPORTED.get();
-        IS_REPORTED.set(true);
-        return () -> IS_REPORTED.set(before);
+    /** Sends a call that the cloud starter reports itself. It includes the logins of later interceptors. */
+    public static <T> T sendReported(CallableOp<T, IOException> call) throws IOException {
+        return ScopedValue.where(IS_REPORTED, true).call(call);
     }
 
     /** Reports a request of RestClient or RestTemplate. Run the result if it was not sent. */
     static Runnable before(HttpRequest request) {
-        return before(IS_REPORTED.get() == null ? EffectScope.current() : null, EffectScope.isExempt(),
+        return before(IS_REPORTED.isBound() ? null : EffectScope.current(), EffectScope.isExempt(),
                 request.getMethod().name(), hostOf(request.getURI()), in(request.getHeaders()));
     }
 

@@ -1,34 +1,34 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.checks;
 
-import java.io.IOException;
-import java.io.InputStream;
+import java.lang.classfile.Annotation;
+import java.lang.classfile.Attributes;
+import java.lang.classfile.CodeElement;
+import java.lang.classfile.MethodModel;
+import java.lang.classfile.Opcode;
+import java.lang.classfile.instruction.ConstantInstruction;
+import java.lang.classfile.instruction.FieldInstruction;
+import java.lang.classfile.instruction.InvokeDynamicInstruction;
+import java.lang.classfile.instruction.InvokeInstruction;
+import java.lang.invoke.MethodHandleInfo;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import org.apache.commons.logging.LogFactory;
-import org.springframework.asm.AnnotationVisitor;
-import org.springframework.asm.ClassReader;
-import org.springframework.asm.ClassVisitor;
-import org.springframework.asm.Handle;
-import org.springframework.asm.MethodVisitor;
-import org.springframework.asm.Opcodes;
-import org.springframework.asm.SpringAsmInfo;
-import org.springframework.asm.Type;
+import java.util.stream.Collectors;
 
 /** What the byte code of one method refers to. A lambda counts as a call. */
-final class MethodCode extends MethodVisitor {
+final class MethodCode {
     private static final ClassValue<Map<String, MethodCode>> OF_CLASS = new ClassValue<>() {
         @Override
         protected Map<String, MethodCode> computeValue(Class<?> type) {
-            return read(type);
+            return ByteCode.read(type, type.getName()).stream().flatMap(model -> model.methods().stream())
+                    .collect(Collectors.toMap(ByteCode::signatureOf, MethodCode::new));
         }
     };
 
-    /** A method or a field. {@code owner} is a class's name, and {@code type} a descriptor. */
+    /** A method with its descriptor, or a field with the name of its type. {@code owner} is a class's name. */
     record Member(String owner, String name, String type, boolean isStatic) { }
 
     private final List<Member> calls = new ArrayList<>();
@@ -37,8 +37,10 @@ final class MethodCode extends MethodVisitor {
     private final Set<String> annotations = new HashSet<>(0);
     private boolean followsLambda;
 
-    private MethodCode() {
-        super(SpringAsmInfo.ASM_VERSION);
+    private MethodCode(MethodModel method) {
+        method.findAttribute(Attributes.runtimeVisibleAnnotations()).ifPresent(all -> note(all.annotations()));
+        method.findAttribute(Attributes.runtimeInvisibleAnnotations()).ifPresent(all -> note(all.annotations()));
+        ByteCode.of(method).forEach(this::note);
     }
 
     /** Returns a class's own methods by their names and descriptors. */
@@ -65,63 +67,30 @@ final class MethodCode extends MethodVisitor {
         return annotations;
     }
 
-    @Override
-    public AnnotationVisitor visitAnnotation(String type, boolean isVisible) {
-        annotations.add(type.substring(type.lastIndexOf('/') + 1, type.length() - 1));
-        return null;
+    private void note(List<Annotation> declared) {
+        declared.forEach(annotation -> annotations.add(annotation.classSymbol().displayName()));
     }
 
-    @Override
-    public void visitMethodInsn(int opcode, String owner, String name, String type, boolean isInterface) {
-        if (followsLambda && "withoutEffect".equals(name)) {
-            calls.remove(calls.size() - 1);
-        }
-        followsLambda = false;
-        calls.add(member(owner, name, type, opcode == Opcodes.INVOKESTATIC));
-    }
-
-    @Override
-    public void visitInvokeDynamicInsn(String name, String type, Handle bootstrap, Object... arguments) {
-        for (Object argument : arguments) {
-            if (argument instanceof Handle target && target.getTag() >= Opcodes.H_INVOKEVIRTUAL) {
-                calls.add(member(target.getOwner(), target.getName(), target.getDesc(),
-                        target.getTag() == Opcodes.H_INVOKESTATIC));
+    private void note(CodeElement element) {
+        switch (element) {
+            case InvokeInstruction call -> {
+                if (followsLambda && call.name().equalsString("withoutEffect")) {
+                    calls.removeLast();
+                }
+                followsLambda = false;
+                calls.add(new Member(ByteCode.nameOf(call.owner().asSymbol()), call.name().stringValue(),
+                        call.type().stringValue(), call.opcode() == Opcode.INVOKESTATIC));
+            }
+            case InvokeDynamicInstruction lambda -> ByteCode.targetsOf(lambda).forEach(target -> {
+                calls.add(new Member(ByteCode.nameOf(target.owner()), target.methodName(), target.lookupDescriptor(),
+                        target.refKind() == MethodHandleInfo.REF_invokeStatic));
                 followsLambda = true;
-            }
+            });
+            case FieldInstruction field when field.opcode() == Opcode.GETFIELD || field.opcode() == Opcode.GETSTATIC ->
+                fields.add(new Member(ByteCode.nameOf(field.owner().asSymbol()), field.name().stringValue(),
+                        ByteCode.nameOf(field.typeSymbol()), field.opcode() == Opcode.GETSTATIC));
+            case ConstantInstruction constant -> constants.add(constant.constantValue());
+            default -> { }
         }
-    }
-
-    @Override
-    public void visitFieldInsn(int opcode, String owner, String name, String type) {
-        if (opcode == Opcodes.GETFIELD || opcode == Opcodes.GETSTATIC) {
-            fields.add(member(owner, name, type, opcode == Opcodes.GETSTATIC));
-        }
-    }
-
-    @Override
-    public void visitLdcInsn(Object value) {
-        constants.add(value);
-    }
-
-    private static Member member(String owner, String name, String type, boolean isStatic) {
-        return new Member(Type.getObjectType(owner).getClassName(), name, type, isStatic);
-    }
-
-    private static Map<String, MethodCode> read(Class<?> type) {
-        Map<String, MethodCode> methods = new HashMap<>();
-        try (InputStream code = type.getResourceAsStream("/" + Type.getInternalName(type) + ".class")) {
-            if (code != null) {
-                new ClassReader(code).accept(new ClassVisitor(SpringAsmInfo.ASM_VERSION) {
-                    @Override
-                    public MethodVisitor visitMethod(int access, String name, String descriptor, String generic,
-                                                     String[] thrown) {
-                        return methods.computeIfAbsent(name + descriptor, unused -> new MethodCode());
-                    }
-                }, ClassReader.SKIP_DEBUG | ClassReader.SKIP_FRAMES);
-            }
-        } catch (IOException | IllegalArgumentException e) {
-            LogFactory.getLog(MethodCode.class).warn("Cannot check " + type.getName() + " for HTTP calls", e);
-        }
-        return methods;
     }
 }

@@ -26,7 +26,6 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.commons.logging.LogFactory;
 import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
-import org.springframework.asm.Type;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.util.ClassUtils;
@@ -57,7 +56,7 @@ public final class ReachableCalls {
         this.beans = (ConfigurableListableBeanFactory) beans;
         bean = method.targetClass();
         boolean declaresCalls = method.effects() == DeclaredEffects.EXTERNAL && !method.hasSteps();
-        String signature = method.method().getName() + Type.getMethodDescriptor(method.method());
+        String signature = ByteCode.signatureOf(method.method());
         if (!declaresCalls && !"retry".equals(method.requestedSetting("on-unknown"))) {
             follow(method.method().getDeclaringClass(), signature, Set.of("GlobalTransactional"));
         }
@@ -91,7 +90,7 @@ public final class ReachableCalls {
         Set<String> holders = fields.stream().filter(ReachableCalls::holdsClient).map(Member::owner)
                 .collect(Collectors.toSet());
         List<Member> roots = fields.stream().filter(field -> field.isStatic()
-                && (holdsClient(field) || holders.contains(Type.getType(field.type()).getClassName()))).toList();
+                && (holdsClient(field) || holders.contains(field.type()))).toList();
         ClassLoader loader = bean.getClassLoader();
         return SingletonSupplier.of(() -> {
             List<Object> values = roots.stream().map(field -> valueOf(field, loader)).filter(Objects::nonNull).toList();
@@ -179,7 +178,7 @@ public final class ReachableCalls {
     }
 
     private static boolean holdsClient(Member field) {
-        return CLIENT.matcher(Type.getType(field.type()).getClassName().replace("$Builder", "")).matches();
+        return CLIENT.matcher(field.type().replace("$Builder", "")).matches();
     }
 
     /** A class whose initialization fails also fails the method's own use of it. */

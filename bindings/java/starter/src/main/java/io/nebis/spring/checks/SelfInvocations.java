@@ -2,8 +2,33 @@
 package io.nebis.spring.checks;
 
 import io.nebis.spring.json.Supertypes;
-import java.io.IOException;
-import java.io.InputStream;
+import java.lang.classfile.Attributes;
+import java.lang.classfile.ClassModel;
+import java.lang.classfile.CodeElement;
+import java.lang.classfile.Instruction;
+import java.lang.classfile.Label;
+import java.lang.classfile.MethodModel;
+import java.lang.classfile.Opcode;
+import java.lang.classfile.TypeKind;
+import java.lang.classfile.attribute.EnclosingMethodAttribute;
+import java.lang.classfile.attribute.InnerClassInfo;
+import java.lang.classfile.attribute.InnerClassesAttribute;
+import java.lang.classfile.instruction.BranchInstruction;
+import java.lang.classfile.instruction.ConstantInstruction;
+import java.lang.classfile.instruction.ExceptionCatch;
+import java.lang.classfile.instruction.FieldInstruction;
+import java.lang.classfile.instruction.InvokeDynamicInstruction;
+import java.lang.classfile.instruction.InvokeInstruction;
+import java.lang.classfile.instruction.LabelTarget;
+import java.lang.classfile.instruction.LoadInstruction;
+import java.lang.classfile.instruction.LookupSwitchInstruction;
+import java.lang.classfile.instruction.NewMultiArrayInstruction;
+import java.lang.classfile.instruction.StoreInstruction;
+import java.lang.classfile.instruction.SwitchCase;
+import java.lang.classfile.instruction.TableSwitchInstruction;
+import java.lang.constant.ClassDesc;
+import java.lang.constant.DirectMethodHandleDesc;
+import java.lang.reflect.AccessFlag;
 import java.lang.reflect.Method;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -12,22 +37,12 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import org.apache.commons.logging.LogFactory;
-import org.springframework.asm.ClassReader;
-import org.springframework.asm.ClassVisitor;
-import org.springframework.asm.Handle;
-import org.springframework.asm.Label;
-import org.springframework.asm.MethodVisitor;
-import org.springframework.asm.Opcodes;
-import org.springframework.asm.SpringAsmInfo;
-import org.springframework.asm.Type;
+import java.util.function.Consumer;
 import org.springframework.core.BridgeMethodResolver;
 import org.springframework.util.ReflectionUtils;
 
 /** Finds calls such as {@code this.pay()} in a bean's byte code. They bypass the proxy. */
 final class SelfInvocations {
-    /** Kotlin moves the body of an open suspend function to a static method, whose name has this suffix. */
-    static final String SUSPEND_BODY = "$suspendImpl";
     /** Kotlin fills in default arguments in a static method with this suffix, which takes the object first. */
     private static final String WITH_DEFAULTS = "$default";
     /** For each opcode of the JVM specification: 4 plus the number of slots by which it grows the stack. */
@@ -48,13 +63,13 @@ final class SelfInvocations {
 
     private SelfInvocations(Class<?> type) {
         for (Method method : ReflectionUtils.getUniqueDeclaredMethods(type, method -> !method.isBridge())) {
-            targets.put(signatureOf(method), method);
+            targets.put(ByteCode.signatureOf(method), method);
         }
         // A generic supertype calls a method by the signature of its bridge.
         ReflectionUtils.doWithMethods(type, bridge -> {
-            Method bridged = targets.get(signatureOf(BridgeMethodResolver.findBridgedMethod(bridge)));
+            Method bridged = targets.get(ByteCode.signatureOf(BridgeMethodResolver.findBridgedMethod(bridge)));
             if (bridged != null) {
-                targets.put(signatureOf(bridge), bridged);
+                targets.put(ByteCode.signatureOf(bridge), bridged);
             }
         }, Method::isBridge);
     }
@@ -71,183 +86,138 @@ final class SelfInvocations {
         return search.found;
     }
 
-    private static String signatureOf(Method method) {
-        return method.getName() + Type.getMethodDescriptor(method);
-    }
-
     /** In an inner class, the bean is the enclosing instance and not {@code this}. */
     private void read(Class<?> owner, String className, boolean inner) {
-        String file = className.replace('.', '/');
-        try (InputStream code = owner.getResourceAsStream("/" + file + ".class")) {
-            if (code == null) {
-                return;
+        ClassModel model = ByteCode.read(owner, className).orElse(null);
+        if (model == null) {
+            return;
+        }
+        for (InnerClassInfo nested : model.findAttribute(Attributes.innerClasses()).filter(_ -> !inner)
+                .map(InnerClassesAttribute::classes).orElse(List.of())) {
+            String name = ByteCode.nameOf(nested.innerClass().asSymbol());
+            if (name.startsWith(className + "$") && !nested.has(AccessFlag.STATIC)) {
+                read(owner, name, true);
             }
-            new ClassReader(code).accept(new ClassVisitor(SpringAsmInfo.ASM_VERSION) {
-                private Method enclosing;
-
-                @Override
-                public void visitOuterClass(String outerName, String method, String type) {
-                    enclosing = targets.get(method + type);
-                }
-
-                @Override
-                public void visitInnerClass(String name, String outerName, String innerName, int access) {
-                    if (!inner && name.startsWith(file + "$") && (access & Opcodes.ACC_STATIC) == 0) {
-                        read(owner, name.replace('/', '.'), true);
-                    }
-                }
-
-                @Override
-                public MethodVisitor visitMethod(int access, String name, String type, String generic,
-                                                 String[] thrown) {
-                    if (!inner && name.endsWith(SUSPEND_BODY)) {
-                        return visitMethod(0, name.substring(0, name.length() - SUSPEND_BODY.length()),
-                                "(" + type.substring(type.indexOf(';') + 1), generic, thrown);
-                    }
-                    String caller = className + "." + name.replaceFirst("^lambda\\$(.*)\\$\\d+$", "$1") + "()";
-                    if ((access & (Opcodes.ACC_STATIC | Opcodes.ACC_BRIDGE)) != 0) {
-                        return null;
-                    }
-                    Method from = inner ? enclosing : targets.get(name + type);
-                    boolean isOverridden = !inner && from != null && (access & Opcodes.ACC_PRIVATE) == 0
-                            && from.getDeclaringClass() != owner && owner.isAssignableFrom(from.getDeclaringClass());
-                    return new Tracker(caller, from, inner, Type.getDescriptor(owner), !isOverridden ? found
-                            : inOverridden.computeIfAbsent(name + type, unused -> new HashSet<>()));
-                }
-            }, ClassReader.SKIP_DEBUG | ClassReader.SKIP_FRAMES);
-        } catch (IOException | IllegalArgumentException e) {
-            LogFactory.getLog(SelfInvocations.class).warn("Cannot check " + className + " for calls on 'this'", e);
+        }
+        Method enclosing = model.findAttribute(Attributes.enclosingMethod())
+                .flatMap(EnclosingMethodAttribute::enclosingMethod)
+                .map(method -> targets.get(method.name().stringValue() + method.type().stringValue())).orElse(null);
+        for (MethodModel method : model.methods()) {
+            boolean isSuspendBody = !inner && method.methodName().stringValue().endsWith(ByteCode.SUSPEND_BODY);
+            if (!isSuspendBody && (method.flags().has(AccessFlag.STATIC) || method.flags().has(AccessFlag.BRIDGE))) {
+                continue;
+            }
+            String signature = !isSuspendBody ? ByteCode.signatureOf(method)
+                    : ByteCode.signatureOf(method).replace(ByteCode.SUSPEND_BODY + "(" + owner.descriptorString(), "(");
+            String name = signature.replaceFirst("\\(.*", "").replaceFirst("^lambda\\$(.*)\\$\\d+$", "$1");
+            Method from = inner ? enclosing : targets.get(signature);
+            boolean isOverridden = !inner && from != null && !method.flags().has(AccessFlag.PRIVATE)
+                    && from.getDeclaringClass() != owner && owner.isAssignableFrom(from.getDeclaringClass());
+            ByteCode.of(method).forEach(new Tracker(className + "." + name + "()", from, inner ? owner : null,
+                    isOverridden ? inOverridden.computeIfAbsent(signature, _ -> new HashSet<>()) : found));
         }
     }
 
     /** Follows the operand stack to tell {@code this.pay()} from {@code self.pay()}. */
-    private final class Tracker extends MethodVisitor {
+    private final class Tracker implements Consumer<CodeElement> {
         private final String caller;
         private final Method from;
-        private final boolean inner;
-        private final String beanType;
+        /** Null unless the code is that of an inner class. */
+        private final Class<?> enclosingBean;
         private final Set<Call> calls;
         private final Map<Label, Stack> jumps = new HashMap<>();
         /** The slots of the stack that hold the bean. */
         private BitSet self = new BitSet();
         private int height;
 
-        Tracker(String caller, Method from, boolean inner, String beanType, Set<Call> calls) {
-            super(SpringAsmInfo.ASM_VERSION);
+        Tracker(String caller, Method from, Class<?> enclosingBean, Set<Call> calls) {
             this.caller = caller;
             this.from = from;
-            this.inner = inner;
-            this.beanType = beanType;
+            this.enclosingBean = enclosingBean;
             this.calls = calls;
         }
 
         @Override
-        public void visitVarInsn(int opcode, int variable) {
-            visitInsn(opcode);
-            if (opcode == Opcodes.ALOAD && variable == 0 && !inner) {
-                self.set(height - 1);
+        public void accept(CodeElement element) {
+            switch (element) {
+                case LoadInstruction load -> push(load.typeKind().slotSize(),
+                        load.typeKind() == TypeKind.REFERENCE && load.slot() == 0 && enclosingBean == null);
+                case StoreInstruction store -> change(store.typeKind().slotSize(), 0);
+                case ConstantInstruction constant -> change(0, constant.typeKind().slotSize());
+                case NewMultiArrayInstruction array -> change(array.dimensions(), 1);
+                case FieldInstruction field -> access(field);
+                case InvokeInstruction call -> invoke(call);
+                case InvokeDynamicInstruction lambda -> {
+                    int taken = slotsOf(lambda.typeSymbol().parameterList());
+                    for (DirectMethodHandleDesc target : ByteCode.targetsOf(lambda)) {
+                        note(target.methodName() + target.lookupDescriptor(), taken);
+                    }
+                    change(taken, slotsOf(List.of(lambda.typeSymbol().returnType())));
+                }
+                case BranchInstruction branch -> {
+                    grow(branch.opcode());
+                    remember(branch.target());
+                }
+                case TableSwitchInstruction choice -> choose(choice.defaultTarget(), choice.cases());
+                case LookupSwitchInstruction choice -> choose(choice.defaultTarget(), choice.cases());
+                case Instruction other when other.opcode() == Opcode.DUP -> push(1, height > 0 && self.get(height - 1));
+                case Instruction other -> grow(other.opcode());
+                case ExceptionCatch handler -> jumps.put(handler.handler(), new Stack(1, new BitSet()));
+                case LabelTarget target when jumps.get(target.label()) instanceof Stack(int known, BitSet slots) -> {
+                    height = known;
+                    self = (BitSet) slots.clone();
+                }
+                default -> { }
             }
         }
 
-        @Override
-        public void visitInsn(int opcode) {
-            boolean copiesSelf = opcode == Opcodes.DUP && height > 0 && self.get(height - 1);
-            int growth = GROWTH.charAt(opcode) - '4';
-            change(Math.max(-growth, 0), Math.max(growth, 0));
-            if (copiesSelf) {
-                self.set(height - 1);
+        private void access(FieldInstruction field) {
+            int size = slotsOf(List.of(field.typeSymbol()));
+            int object = field.opcode() == Opcode.GETFIELD || field.opcode() == Opcode.PUTFIELD ? 1 : 0;
+            if (field.opcode() == Opcode.PUTFIELD || field.opcode() == Opcode.PUTSTATIC) {
+                change(object + size, 0);
+                return;
             }
+            change(object, 0);
+            push(size, enclosingBean != null && field.name().stringValue().startsWith("this$")
+                    && field.type().equalsString(enclosingBean.descriptorString()));
         }
 
-        @Override
-        public void visitIntInsn(int opcode, int operand) {
-            visitInsn(opcode);
-        }
-
-        @Override
-        public void visitTypeInsn(int opcode, String type) {
-            visitInsn(opcode);
-        }
-
-        @Override
-        public void visitLdcInsn(Object value) {
-            change(0, value instanceof Long || value instanceof Double ? 2 : 1);
-        }
-
-        @Override
-        public void visitMultiANewArrayInsn(String type, int dimensions) {
-            change(dimensions, 1);
-        }
-
-        @Override
-        public void visitFieldInsn(int opcode, String owner, String name, String type) {
-            int size = Type.getType(type).getSize();
-            int object = opcode == Opcodes.GETFIELD || opcode == Opcodes.PUTFIELD ? 1 : 0;
-            boolean reads = opcode == Opcodes.GETFIELD || opcode == Opcodes.GETSTATIC;
-            change(object + (reads ? 0 : size), reads ? size : 0);
-            if (reads && inner && name.startsWith("this$") && type.equals(beanType)) {
-                self.set(height - 1);
-            }
-        }
-
-        @Override
-        public void visitMethodInsn(int opcode, String owner, String name, String type, boolean isInterface) {
-            int sizes = Type.getArgumentsAndReturnSizes(type);
-            int taken = (sizes >> 2) - (opcode == Opcodes.INVOKESTATIC ? 1 : 0);
-            if (opcode == Opcodes.INVOKESPECIAL) {
+        private void invoke(InvokeInstruction call) {
+            String name = call.name().stringValue();
+            String type = call.type().stringValue();
+            int taken = slotsOf(call.typeSymbol().parameterList()) + (call.opcode() == Opcode.INVOKESTATIC ? 0 : 1);
+            if (call.opcode() == Opcode.INVOKESPECIAL) {
                 calledOnSuper.add(name + type);
             }
-            if (opcode != Opcodes.INVOKESTATIC) {
+            if (call.opcode() != Opcode.INVOKESTATIC) {
                 note(name + type, taken);
             } else if (name.endsWith(WITH_DEFAULTS)) {
                 note(name.substring(0, name.length() - WITH_DEFAULTS.length())
                         + type.replaceFirst("^\\(L[^;]*;(.*)ILjava/lang/Object;\\)", "($1)"), taken);
             }
-            change(taken, sizes & 3);
+            change(taken, slotsOf(List.of(call.typeSymbol().returnType())));
         }
 
-        @Override
-        public void visitInvokeDynamicInsn(String name, String type, Handle bootstrap, Object... arguments) {
-            int sizes = Type.getArgumentsAndReturnSizes(type);
-            int taken = (sizes >> 2) - 1;
-            for (Object argument : arguments) {
-                if (argument instanceof Handle reference && taken > 0) {
-                    note(reference.getName() + reference.getDesc(), taken);
-                }
-            }
-            change(taken, sizes & 3);
-        }
-
-        @Override
-        public void visitJumpInsn(int opcode, Label target) {
-            visitInsn(opcode);
-            remember(target);
-        }
-
-        @Override
-        public void visitTableSwitchInsn(int lowest, int highest, Label otherwise, Label... cases) {
-            visitLookupSwitchInsn(otherwise, null, cases);
-        }
-
-        @Override
-        public void visitLookupSwitchInsn(Label otherwise, int[] keys, Label[] cases) {
+        private void choose(Label otherwise, List<SwitchCase> cases) {
             change(1, 0);
             remember(otherwise);
-            List.of(cases).forEach(this::remember);
+            cases.forEach(one -> remember(one.target()));
         }
 
-        @Override
-        public void visitTryCatchBlock(Label start, Label end, Label handler, String type) {
-            jumps.put(handler, new Stack(1, new BitSet()));
+        /** The wide opcodes that come here leave the stack as it is. */
+        private void grow(Opcode opcode) {
+            int growth = opcode.bytecode() < GROWTH.length() ? GROWTH.charAt(opcode.bytecode()) - '4' : 0;
+            change(Math.max(-growth, 0), Math.max(growth, 0));
         }
 
-        @Override
-        public void visitLabel(Label label) {
-            Stack stack = jumps.get(label);
-            if (stack != null) {
-                height = stack.height();
-                self = (BitSet) stack.self().clone();
-            }
+        private void push(int slots, boolean isBean) {
+            change(0, slots);
+            self.set(height - 1, isBean);
+        }
+
+        private static int slotsOf(List<ClassDesc> types) {
+            return types.stream().mapToInt(type -> TypeKind.from(type).slotSize()).sum();
         }
 
         private void remember(Label target) {
@@ -256,7 +226,7 @@ final class SelfInvocations {
 
         private void note(String signature, int taken) {
             Method callee = targets.get(signature);
-            if (callee != null && !callee.equals(from) && height >= taken && self.get(height - taken)) {
+            if (callee != null && !callee.equals(from) && taken > 0 && height >= taken && self.get(height - taken)) {
                 calls.add(new Call(caller, from, callee));
             }
         }

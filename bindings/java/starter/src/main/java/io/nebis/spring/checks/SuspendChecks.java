@@ -6,35 +6,18 @@ import io.nebis.spring.core.DeclaredMethod;
 import io.nebis.spring.core.IdempotentMethod;
 import io.nebis.spring.method.MethodKind;
 import io.nebis.spring.support.SuspendFunctions;
-import java.io.IOException;
-import java.io.InputStream;
+import java.lang.classfile.instruction.InvokeInstruction;
+import java.lang.classfile.instruction.NewObjectInstruction;
 import java.lang.reflect.Method;
 import java.util.HashSet;
 import java.util.Set;
-import org.apache.commons.logging.LogFactory;
-import org.springframework.asm.ClassReader;
-import org.springframework.asm.ClassVisitor;
-import org.springframework.asm.MethodVisitor;
-import org.springframework.asm.Opcodes;
-import org.springframework.asm.SpringAsmInfo;
-import org.springframework.asm.Type;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.core.KotlinDetector;
 import org.springframework.util.ClassUtils;
 
 /** Finds what would keep a suspend function from being protected. */
 public final class SuspendChecks {
-    private static final String CONTEXT = Type.getInternalName(IdempotentContext.class);
-
-    private final Method function;
-    private final String owner;
-    private final Set<String> lambdas = new HashSet<>();
-    private boolean asksThread;
-
-    private SuspendChecks(Method function) {
-        this.function = function;
-        owner = Type.getInternalName(function.getDeclaringClass());
-    }
+    private SuspendChecks() { }
 
     /** Returns the fault and its remedy, or null. */
     static String fault(Method function) {
@@ -44,10 +27,9 @@ public final class SuspendChecks {
             return "Spring needs kotlin-reflect and kotlinx-coroutines-reactor to follow a suspend function to its "
                     + "end; add both dependencies";
         }
-        SuspendChecks search = new SuspendChecks(function);
-        search.read(search.owner);
-        return !search.asksThread ? null : "it calls IdempotentContext.current(), which has no attempt in a suspend "
-                + "function; use coroutineContext[ReactorContext]?.context?.get(IdempotentContext::class.java)";
+        return !asksThread(function, function.getDeclaringClass().getName(), new HashSet<>()) ? null
+                : "it calls IdempotentContext.current(), which has no attempt in a suspend function; "
+                + "use coroutineContext[ReactorContext]?.context?.get(IdempotentContext::class.java)";
     }
 
     /** Throws if a service could miss its caller. Users would then share keys, and a retry could get another key. */
@@ -75,46 +57,22 @@ public final class SuspendChecks {
     }
 
     /** Reads the function, or one of the classes into which Kotlin has compiled its lambdas. */
-    private void read(String className) {
-        try (InputStream code = function.getDeclaringClass().getResourceAsStream("/" + className + ".class")) {
-            if (code == null) {
-                return;
-            }
-            new ClassReader(code).accept(new ClassVisitor(SpringAsmInfo.ASM_VERSION) {
-                @Override
-                public MethodVisitor visitMethod(int access, String name, String type, String generic,
-                                                 String[] thrown) {
-                    return !className.equals(owner) || isBody(name, type) ? new Calls() : null;
-                }
-            }, ClassReader.SKIP_DEBUG | ClassReader.SKIP_FRAMES);
-        } catch (IOException | IllegalArgumentException e) {
-            LogFactory.getLog(SuspendChecks.class).warn("Cannot check the code of " + className, e);
-        }
-    }
-
-    /** The body of an open function is in a static method, whose first parameter is the object. */
-    private boolean isBody(String name, String descriptor) {
-        String own = Type.getMethodDescriptor(function);
-        return name.equals(function.getName()) && descriptor.equals(own)
-                || name.equals(function.getName() + SelfInvocations.SUSPEND_BODY)
-                        && descriptor.equals("(L" + owner + ";" + own.substring(1));
-    }
-
-    private final class Calls extends MethodVisitor {
-        Calls() {
-            super(SpringAsmInfo.ASM_VERSION);
-        }
-
-        @Override
-        public void visitTypeInsn(int opcode, String type) {
-            if (opcode == Opcodes.NEW && type.startsWith(owner + "$" + function.getName() + "$") && lambdas.add(type)) {
-                read(type);
-            }
-        }
-
-        @Override
-        public void visitMethodInsn(int opcode, String type, String name, String descriptor, boolean isInterface) {
-            asksThread |= type.equals(CONTEXT) && "current".equals(name);
-        }
+    private static boolean asksThread(Method function, String className, Set<String> lambdas) {
+        Class<?> owner = function.getDeclaringClass();
+        // The body of an open function is in a static method, whose first parameter is the object.
+        String own = ByteCode.signatureOf(function);
+        Set<String> bodies = Set.of(own, own.replace("(", ByteCode.SUSPEND_BODY + "(" + owner.descriptorString()));
+        return ByteCode.read(owner, className).stream().flatMap(model -> model.methods().stream())
+                .filter(method -> !className.equals(owner.getName()) || bodies.contains(ByteCode.signatureOf(method)))
+                .flatMap(method -> ByteCode.of(method).stream()).anyMatch(element -> switch (element) {
+                    case InvokeInstruction call -> call.name().equalsString("current")
+                            && ByteCode.nameOf(call.owner().asSymbol()).equals(IdempotentContext.class.getName());
+                    case NewObjectInstruction created -> {
+                        String type = ByteCode.nameOf(created.className().asSymbol());
+                        yield type.startsWith(owner.getName() + "$" + function.getName() + "$") && lambdas.add(type)
+                                && asksThread(function, type, lambdas);
+                    }
+                    default -> false;
+                });
     }
 }

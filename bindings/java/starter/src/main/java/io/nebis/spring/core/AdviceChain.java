@@ -4,7 +4,7 @@ package io.nebis.spring.core;
 import io.nebis.jni.Header;
 import io.nebis.jni.Response;
 import io.nebis.jni.Result;
-import io.nebis.spring.caller.ReactiveCaller;
+import java.lang.ScopedValue.CallableOp;
 import java.security.CodeSource;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -143,7 +143,7 @@ final class AdviceChain {
     }
 
     /** Runs the checks that Spring has put inside Nebis. Returns {@link #PASSED}, or the value of one that refuses. */
-    Object check(ProxyMethodInvocation call, ReactiveCaller.Action<Object, Throwable> result) throws Throwable {
+    Object check(ProxyMethodInvocation call, CallableOp<Object, Throwable> result) throws Throwable {
         if (checks.isEmpty()) {
             return PASSED;
         }
@@ -151,7 +151,7 @@ final class AdviceChain {
         try {
             Object refusal = run(checks, call, () -> {
                 passed.set(true);
-                return result.run();
+                return result.call();
             });
             return passed.get() ? PASSED : refusal;
         } catch (Throwable failure) {
@@ -179,17 +179,17 @@ final class AdviceChain {
     }
 
     /** Runs the checks and the advice that may change a result, and returns what they make of this one. */
-    Object replay(ProxyMethodInvocation call, ReactiveCaller.Action<Object, Throwable> result) throws Throwable {
+    Object replay(ProxyMethodInvocation call, CallableOp<Object, Throwable> result) throws Throwable {
         return run(aroundResult, call, result);
     }
 
-    private Object run(List<Object> advice, ProxyMethodInvocation call, ReactiveCaller.Action<Object, Throwable> result)
+    private Object run(List<Object> advice, ProxyMethodInvocation call, CallableOp<Object, Throwable> result)
             throws Throwable {
         return new ReflectiveMethodInvocation(call.getProxy(), call.getThis(), call.getMethod(), call.getArguments(),
                 targetClass, advice) {
             @Override
             protected Object invokeJoinpoint() throws Throwable {
-                return result.run();
+                return result.call();
             }
         }.proceed();
     }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
-import io.nebis.spring.caller.ReactiveCaller;
 import io.nebis.spring.checks.StartupChecks;
+import java.lang.ScopedValue.CallableOp;
 import java.lang.reflect.Method;
 import java.util.function.Function;
 import org.aopalliance.intercept.MethodInterceptor;
@@ -19,25 +19,20 @@ final class AuthorizedMonoAdvice implements MethodInterceptor {
     /** What to do in place of the method. It is on the thread, and in the context for advice that proceeds later. */
     private record Target(Method method, Function<ProxyMethodInvocation, Mono<Object>> body) { }
 
-    private static final ThreadLocal<Target> CURRENT = new ThreadLocal<>();
+    private static final ScopedValue<Target> CURRENT = ScopedValue.newInstance();
 
     /** Runs a method's inner advice, which ends in {@code body}. */
-    static Mono<Object> through(Method method, ReactiveCaller.Action<Object, Throwable> advice,
+    static Mono<Object> through(Method method, CallableOp<Object, Throwable> advice,
                                 Function<ProxyMethodInvocation, Mono<Object>> body) {
-        Target outer = CURRENT.get();
         Target target = new Target(method, body);
-        CURRENT.set(target);
-        try {
-            return asMono(advice).contextWrite(Context.of(Target.class, target));
-        } finally {
-            CURRENT.set(outer);
-        }
+        return ScopedValue.where(CURRENT, target)
+                .call(() -> asMono(advice).contextWrite(Context.of(Target.class, target)));
     }
 
     /** Calls code that returns a Mono, a value or null, or throws. */
-    static Mono<Object> asMono(ReactiveCaller.Action<Object, Throwable> code) {
+    static Mono<Object> asMono(CallableOp<Object, Throwable> code) {
         try {
-            Object result = code.run();
+            Object result = code.call();
             return result instanceof Mono<?> mono ? mono.cast(Object.class) : Mono.justOrEmpty(result);
         } catch (Throwable failure) {
             return Mono.error(failure);
@@ -47,9 +42,8 @@ final class AuthorizedMonoAdvice implements MethodInterceptor {
     @Override
     public Object invoke(MethodInvocation invocation) {
         ProxyMethodInvocation call = (ProxyMethodInvocation) invocation;
-        Target onThread = CURRENT.get();
-        if (onThread != null && onThread.method().equals(call.getMethod())) {
-            return onThread.body().apply(call);
+        if (CURRENT.isBound() && CURRENT.get().method().equals(call.getMethod())) {
+            return CURRENT.get().body().apply(call);
         }
         return Mono.deferContextual(context -> context.<Target>getOrEmpty(Target.class)
                 .filter(target -> target.method().equals(call.getMethod()))

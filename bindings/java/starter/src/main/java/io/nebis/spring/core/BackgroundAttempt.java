@@ -4,9 +4,9 @@ package io.nebis.spring.core;
 import io.nebis.jni.Attempt;
 import io.nebis.jni.NativeCall;
 import io.nebis.spring.IdempotentContext;
-import io.nebis.spring.caller.ReactiveCaller;
 import io.nebis.spring.steps.StepRequest;
 import io.nebis.spring.support.CurrentAttempt;
+import java.lang.ScopedValue.CallableOp;
 
 /** An attempt of an abandoned request, for which no client waits. */
 abstract class BackgroundAttempt implements IdempotentContext, StepRequest {
@@ -49,11 +49,11 @@ abstract class BackgroundAttempt implements IdempotentContext, StepRequest {
     }
 
     /** Runs code that may call the request's steps. */
-    final <T, E extends Throwable> T onThisThread(ReactiveCaller.Action<T, E> code) throws E {
+    final <T, E extends Throwable> T onThisThread(CallableOp<T, E> code) throws E {
         Object outer = CurrentAttempt.get();
         CurrentAttempt.set(this);
         try {
-            return code.run();
+            return code.call();
         } finally {
             CurrentAttempt.set(outer);
         }

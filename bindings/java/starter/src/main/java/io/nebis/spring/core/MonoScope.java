@@ -2,9 +2,9 @@
 package io.nebis.spring.core;
 
 import io.nebis.spring.IdempotentContext;
-import io.nebis.spring.caller.ReactiveCaller.Action;
 import io.nebis.spring.support.CallingAttempt;
 import io.nebis.spring.support.EffectScope;
+import java.lang.ScopedValue.CallableOp;
 import java.util.Set;
 import java.util.function.Function;
 import org.reactivestreams.Publisher;
@@ -42,11 +42,11 @@ final class MonoScope {
     private MonoScope() { }
 
     /** Calls the method and, later, subscribes to its Mono in the attempt's scope. */
-    static Mono<Object> of(MonoAttempt attempt, Action<Object, Throwable> method) {
+    static Mono<Object> of(MonoAttempt attempt, CallableOp<Object, Throwable> method) {
         Mono<Object> work = AuthorizedMonoAdvice.asMono(() -> {
             Runnable leave = EffectScope.enter(attempt, false);
             try {
-                return method.run();
+                return method.call();
             } finally {
                 leave.run();
             }

@@ -2,6 +2,7 @@
 package io.nebis.spring.effects;
 
 import io.nebis.spring.sql.Inquiry;
+import java.lang.ScopedValue.CallableOp;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -16,63 +17,52 @@ import org.apache.commons.logging.LogFactory;
 /** Runs each {@link Inquiry} on the connection of its statements or, if that is gone, on another to their database. */
 final class JdbcInquiries {
     private static final Log LOG = LogFactory.getLog(JdbcInquiries.class);
-    private static final ThreadLocal<Boolean> ASKING = new ThreadLocal<>();
-
-    interface OwnStatement {
-        boolean run() throws SQLException;
-    }
+    private static final ScopedValue<Boolean> ASKING = ScopedValue.newInstance();
 
     private JdbcInquiries() { }
 
     /** Returns whether this thread's statements are Nebis's own questions. */
     static boolean isAsking() {
-        return ASKING.get() != null;
+        return ASKING.isBound();
     }
 
     /** Runs a statement of Nebis itself, which is no write of any attempt. */
-    static boolean unwatched(OwnStatement statement) throws SQLException {
-        ASKING.set(true);
-        try {
-            return statement.run();
-        } finally {
-            ASKING.remove();
-        }
+    static boolean unwatched(CallableOp<Boolean, SQLException> statement) throws SQLException {
+        return ScopedValue.where(ASKING, true).call(statement);
     }
 
     /** Runs a query of Nebis itself, also within another. One that fails has no rows. */
     static List<String[]> rowsOrNone(Connection connection, String query) {
-        Boolean before = ASKING.get();
-        ASKING.set(true);
-        try (Statement statement = connection.createStatement()) {
-            return rowsOf(statement, query);
-        } catch (SQLException | RuntimeException failure) {
-            LOG.debug("The database did not answer " + query, failure);
-            return List.of();
-        } finally {
-            ASKING.set(before);
-        }
+        return ScopedValue.where(ASKING, true).call(() -> {
+            try (Statement statement = connection.createStatement()) {
+                return rowsOf(statement, query);
+            } catch (SQLException | RuntimeException failure) {
+                LOG.debug("The database did not answer " + query, failure);
+                return List.of();
+            }
+        });
     }
 
     /** Settles the doubts. It throws nothing, and leaves an open transaction as it was. */
     static void ask(List<Doubts.Group> groups, DoubtResolver resolver) {
-        for (Doubts.Group group : groups) {
-            WatchedConnection own = group.sessions().map(WatchedConnection.class::cast)
-                    .filter(session -> session.usableConnection() != null).findFirst().orElse(null);
-            Inquiry inquiry = new Inquiry(group.doubts(), resolver.readOnly(), own != null && group.isOpen());
-            ASKING.set(true);
-            try {
-                String query = inquiry.nextQuery();
-                if (query != null && own != null) {
-                    runOnOwn(inquiry, query, own);
-                } else if (query != null) {
-                    runOnAnother(inquiry, query, group.database(), resolver);
-                }
-            } catch (SQLException | RuntimeException failure) {
-                Inquiry.logFailure(failure, failure instanceof SQLException error ? error.getSQLState() : null);
-            } finally {
-                ASKING.remove();
-                inquiry.conclude();
+        ScopedValue.where(ASKING, true).run(() -> groups.forEach(group -> ask(group, resolver)));
+    }
+
+    private static void ask(Doubts.Group group, DoubtResolver resolver) {
+        WatchedConnection own = group.sessions().map(WatchedConnection.class::cast)
+                .filter(session -> session.usableConnection() != null).findFirst().orElse(null);
+        Inquiry inquiry = new Inquiry(group.doubts(), resolver.readOnly(), own != null && group.isOpen());
+        try {
+            String query = inquiry.nextQuery();
+            if (query != null && own != null) {
+                runOnOwn(inquiry, query, own);
+            } else if (query != null) {
+                runOnAnother(inquiry, query, group.database(), resolver);
             }
+        } catch (SQLException | RuntimeException failure) {
+            Inquiry.logFailure(failure, failure instanceof SQLException error ? error.getSQLState() : null);
+        } finally {
+            inquiry.conclude();
         }
     }
 

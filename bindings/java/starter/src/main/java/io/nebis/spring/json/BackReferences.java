@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.springframework.util.ReflectionUtils;
 
 /**
@@ -21,16 +22,21 @@ final class BackReferences extends SimpleBeanPropertyFilter {
     /** Objects that all refer to each other have a vast number of paths. */
     private static final int MAX_FIELDS = 1_000_000;
     /** A set's elements are written by another serializer, so the thread keeps the state. */
-    private static final ThreadLocal<List<Object>> ANCESTORS = ThreadLocal.withInitial(ArrayList::new);
-    private static final ThreadLocal<int[]> WRITTEN = ThreadLocal.withInitial(() -> new int[1]);
+    private static final ScopedValue<Walk> WALK = ScopedValue.newInstance();
+
+    private record Walk(List<Object> ancestors, AtomicInteger written) { }
 
     @Override
     public void serializeAsField(Object owner, JsonGenerator out, SerializerProvider provider, PropertyWriter field)
             throws Exception {
-        List<Object> ancestors = ANCESTORS.get();
-        if (ancestors.isEmpty()) {
-            WRITTEN.get()[0] = 0;
+        if (!WALK.isBound()) {
+            ScopedValue.where(WALK, new Walk(new ArrayList<>(), new AtomicInteger())).call(() -> {
+                serializeAsField(owner, out, provider, field);
+                return null;
+            });
+            return;
         }
+        List<Object> ancestors = WALK.get().ancestors();
         for (int depth = 0; depth < ancestors.size(); depth++) {
             if (ancestors.get(depth) == owner) {
                 check(ancestors.subList(depth, ancestors.size()));
@@ -42,7 +48,7 @@ final class BackReferences extends SimpleBeanPropertyFilter {
         try {
             field.serializeAsField(owner, out, provider);
         } finally {
-            ancestors.remove(ancestors.size() - 1);
+            ancestors.removeLast();
         }
     }
 
@@ -51,7 +57,7 @@ final class BackReferences extends SimpleBeanPropertyFilter {
         boolean isLoaded = cycle.stream().anyMatch(object -> ArgumentSnapshot.membersOf(object.getClass()).stream()
                 .filter(member -> !member.hidden()).map(member -> ReflectionUtils.getField(member.field(), object))
                 .filter(Objects::nonNull).anyMatch(value -> LazyValues.of(value.getClass()) != LazyValues.NONE));
-        if (isLoaded || ++WRITTEN.get()[0] > MAX_FIELDS) {
+        if (isLoaded || WALK.get().written().incrementAndGet() > MAX_FIELDS) {
             throw new IOException("the objects that refer to each other are managed entities, or too many");
         }
     }

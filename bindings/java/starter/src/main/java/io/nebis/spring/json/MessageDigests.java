@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.SerializerProvider;
 import com.fasterxml.jackson.databind.util.TokenBuffer;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.lang.ScopedValue.CallableOp;
 import java.util.IdentityHashMap;
 import java.util.Map;
 
@@ -17,7 +18,7 @@ import java.util.Map;
  */
 public final class MessageDigests {
     /** Jackson passes no attributes to the serializers of a tree. */
-    private static final ThreadLocal<MessageDigests> CURRENT = new ThreadLocal<>();
+    private static final ScopedValue<MessageDigests> CURRENT = ScopedValue.newInstance();
 
     private final Noise inArguments;
     private final Noise inAnyKey;
@@ -26,11 +27,6 @@ public final class MessageDigests {
     private String prefix;
     private boolean hasMessage;
 
-    /** Work that uses {@link ArgumentJson#byMessageDigests}. */
-    public interface Writing<T> {
-        T run() throws IOException;
-    }
-
     /** {@code inAnyKey} begins at a message that is itself a part of a key. */
     public MessageDigests(Noise inArguments, Noise inAnyKey) {
         this.inArguments = inArguments;
@@ -38,12 +34,12 @@ public final class MessageDigests {
     }
 
     /** Writes all arguments. Each digest begins with the prefix. */
-    public byte[] forArguments(String digestPrefix, Writing<byte[]> work) throws IOException {
+    public byte[] forArguments(String digestPrefix, CallableOp<byte[], IOException> work) throws IOException {
         return during(false, digestPrefix, work);
     }
 
     /** Makes a key. Call it after {@link #forArguments}. */
-    public String forKey(String digestPrefix, Writing<String> work) throws IOException {
+    public String forKey(String digestPrefix, CallableOp<String, IOException> work) throws IOException {
         return during(true, digestPrefix, work);
     }
 
@@ -64,16 +60,10 @@ public final class MessageDigests {
         };
     }
 
-    private <T> T during(boolean forKey, String digestPrefix, Writing<T> work) throws IOException {
+    private <T> T during(boolean forKey, String digestPrefix, CallableOp<T, IOException> work) throws IOException {
         isForKey = forKey;
         prefix = digestPrefix;
-        MessageDigests outer = CURRENT.get();
-        CURRENT.set(this);
-        try {
-            return work.run();
-        } finally {
-            CURRENT.set(outer);
-        }
+        return ScopedValue.where(CURRENT, this).call(work);
     }
 
     private byte[] encode(Object message, JsonGenerator out) throws IOException {

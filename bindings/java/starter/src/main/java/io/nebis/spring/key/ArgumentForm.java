@@ -8,6 +8,7 @@ import io.nebis.spring.json.ArgumentJson;
 import io.nebis.spring.json.MessageDigests;
 import io.nebis.spring.json.Noise;
 import java.io.IOException;
+import java.lang.ScopedValue.CallableOp;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -67,7 +68,7 @@ public final class ArgumentForm {
             throws IOException {
         Object[] arguments = invocation.arguments();
         MessageDigests digests = new MessageDigests(inArguments, inAnyKey);
-        MessageDigests.Writing<byte[]> byDigests = () -> write(json.byMessageDigests(), arguments);
+        CallableOp<byte[], IOException> byDigests = () -> write(json.byMessageDigests(), arguments);
         byte[] content = digests.forArguments("", byDigests);
         if (!digests.hasMessage()) {
             return;

@@ -3,12 +3,12 @@ package io.nebis.spring.listener;
 
 /** The RocketMQ message that this thread handles. Its listener may have only the converted body as a parameter. */
 public final class CurrentMessage {
-    static final ThreadLocal<Object> MESSAGE = new ThreadLocal<>();
+    static final ScopedValue<Object> MESSAGE = ScopedValue.newInstance();
 
     private CurrentMessage() { }
 
     /** Returns the message, or null. */
     public static Object get() {
-        return MESSAGE.get();
+        return MESSAGE.isBound() ? MESSAGE.get() : null;
     }
 }

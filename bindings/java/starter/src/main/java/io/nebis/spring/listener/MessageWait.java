@@ -14,7 +14,7 @@ import java.util.function.Predicate;
  */
 public final class MessageWait {
     /** Pauses, and returns whether the container still wants the message handled. */
-    static final ThreadLocal<Predicate<IdempotentException>> PAUSE = new ThreadLocal<>();
+    static final ScopedValue<Predicate<IdempotentException>> PAUSE = ScopedValue.newInstance();
 
     /** The packages of containers that set no pause. Only the stack shows that one of them makes a call. */
     private static final List<String> CONTAINERS = List.of("org.springframework.kafka.listener.",
@@ -48,9 +48,8 @@ public final class MessageWait {
         if (Transactions.isActive()) {
             return false;
         }
-        Predicate<IdempotentException> pause = PAUSE.get();
-        if (pause != null) {
-            return pause.test(answer);
+        if (PAUSE.isBound()) {
+            return PAUSE.get().test(answer);
         }
         return subscriptions.redeliveryOf(answer) == Redelivery.WAIT && System.nanoTime() - start < MAX_WAIT.toNanos()
                 && isBelowContainer() && Redelivery.pause(Redelivery.PAUSE_MILLIS, () -> !subscriptions.isClosing());

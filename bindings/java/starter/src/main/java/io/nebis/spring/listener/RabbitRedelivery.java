@@ -17,6 +17,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -50,7 +51,7 @@ final class RabbitRedelivery extends ContainerSetup implements BeanPostProcessor
     private static final Set<String> DELIVERY_HEADERS = Set.of(RabbitDeadLetters.DELIVERY_COUNT, "x-acquired-count");
 
     /** Carries a failure from the innermost advice to the outermost, past retry advice that would swallow it. */
-    private final ThreadLocal<Throwable> toRequeue = new ThreadLocal<>();
+    private final ScopedValue<AtomicReference<Throwable>> toRequeue = ScopedValue.newInstance();
     private final MethodInterceptor outermost = this::outermost;
     private final Subscriptions subscriptions;
     private final List<RabbitListenerEndpointRegistry> registries = new CopyOnWriteArrayList<>();
@@ -122,7 +123,7 @@ final class RabbitRedelivery extends ContainerSetup implements BeanPostProcessor
     /** The arguments of a delivery are the channel, and a message or a list of messages. */
     private Object outermost(MethodInvocation delivery) throws Throwable {
         AtomicBoolean skipped = new AtomicBoolean();
-        SkippedListener.DELIVERY.set(skipped);
+        AtomicReference<Throwable> kept = new AtomicReference<>();
         RabbitContainer.Received received = received(delivery);
         if (received != null) {
             received.fragments().incrementAndGet();
@@ -130,8 +131,9 @@ final class RabbitRedelivery extends ContainerSetup implements BeanPostProcessor
         }
         boolean fragmentFollows = false;
         try {
-            Object result = delivery.proceed();
-            Throwable failure = toRequeue.get();
+            Object result = ScopedValue.where(SkippedListener.DELIVERY, skipped).where(toRequeue, kept)
+                    .call(delivery::proceed);
+            Throwable failure = kept.get();
             if (failure != null && received != null && received.resent()) {
                 throw failure;
             }
@@ -144,8 +146,6 @@ final class RabbitRedelivery extends ContainerSetup implements BeanPostProcessor
                     && !messages(delivery).get(0).getMessageProperties().isLastInBatch();
             return result;
         } finally {
-            toRequeue.remove();
-            SkippedListener.DELIVERY.remove();
             if (!fragmentFollows) {
                 RabbitContainer.RECEIVED.remove();
             }
@@ -158,17 +158,16 @@ final class RabbitRedelivery extends ContainerSetup implements BeanPostProcessor
             Delivery current = received == null ? null
                     : new RabbitDelivery(received, messages(delivery).get(0), channel(delivery), repeated);
             Delivery.CURRENT.set(current);
-            MessageWait.PAUSE.set(answer -> subscriptions.redeliveryOf(answer) == Redelivery.WAIT
-                    && waitForRetry(delivery, answer));
             RuntimeException failure = null;
             try {
                 throwIfStillHeld(delivery, repeated);
-                ((ProxyMethodInvocation) delivery).invocableClone().proceed();
+                ScopedValue.where(MessageWait.PAUSE, answer -> subscriptions.redeliveryOf(answer) == Redelivery.WAIT
+                                && waitForRetry(delivery, answer))
+                        .call(((ProxyMethodInvocation) delivery).invocableClone()::proceed);
             } catch (RuntimeException e) {
                 failure = e;
             } finally {
                 Delivery.CURRENT.remove();
-                MessageWait.PAUSE.remove();
             }
             failure = current != null && current.kept() != null ? current.kept() : failure;
             if (failure == null) {
@@ -182,7 +181,7 @@ final class RabbitRedelivery extends ContainerSetup implements BeanPostProcessor
                 noteRepeat(delivery, failure);
             }
             if (received != null && received.resent() || !waitForRetry(delivery, failure)) {
-                toRequeue.set(failure);
+                toRequeue.get().set(failure);
                 return null;
             }
         }

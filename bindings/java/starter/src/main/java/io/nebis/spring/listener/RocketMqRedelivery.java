@@ -138,7 +138,6 @@ final class RocketMqRedelivery extends ContainerSetup implements BeanPostProcess
         RocketMqSubscription subscription = subscribed.get(consumer);
         try {
             for (MessageExt message : batch) {
-                CurrentMessage.MESSAGE.set(message);
                 Delivery.CURRENT.set(subscription == null ? null : subscription.deliveryOf(message, name));
                 if (!handle(message, listener, millis -> pause(batch, queue, millis))) {
                     return false;
@@ -146,23 +145,21 @@ final class RocketMqRedelivery extends ContainerSetup implements BeanPostProcess
             }
             return true;
         } finally {
-            CurrentMessage.MESSAGE.remove();
             Delivery.CURRENT.remove();
-            MessageWait.PAUSE.remove();
             kept.remove();
         }
     }
 
     private boolean handle(MessageExt message, Predicate<List<MessageExt>> listener, Predicate<Long> pause) {
         AtomicBoolean warned = new AtomicBoolean();
-        MessageWait.PAUSE.set(answer -> {
+        var scope = ScopedValue.where(CurrentMessage.MESSAGE, message).where(MessageWait.PAUSE, answer -> {
             warnOfHold(message, answer, warned);
             return subscriptions.redeliveryOf(answer) != Redelivery.ERROR_HANDLER
                     && pause.test(Redelivery.PAUSE_MILLIS);
         });
         while (true) {
             kept.remove();
-            boolean handled = listener.test(List.of(message));
+            boolean handled = scope.call(() -> listener.test(List.of(message)));
             if (kept.get() == null) {
                 return handled;
             }

@@ -104,14 +104,14 @@ final class RocketMqSubscription extends Subscription {
     }
 
     private void resend(MessageExt message) {
-        CurrentMessage.MESSAGE.set(message);
         Delivery.CURRENT.set(deliveryOf(message, null));
         try {
-            container.handleMessage(message);
+            ScopedValue.where(CurrentMessage.MESSAGE, message).call(() -> {
+                container.handleMessage(message);
+                return null;
+            });
         } catch (Exception e) {
             ReflectionUtils.rethrowRuntimeException(e);
-        } finally {
-            CurrentMessage.MESSAGE.remove();
         }
     }
 }

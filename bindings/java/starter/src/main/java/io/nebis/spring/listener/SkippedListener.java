@@ -12,7 +12,7 @@ public final class SkippedListener {
             "org.springframework.pulsar.listener.Acknowledgement",
             "io.awspring.cloud.sqs.listener.acknowledgement.Acknowledgement");
     /** Set while a RabbitMQ container calls its listener on this thread. */
-    static final ThreadLocal<AtomicBoolean> DELIVERY = new ThreadLocal<>();
+    static final ScopedValue<AtomicBoolean> DELIVERY = ScopedValue.newInstance();
 
     private SkippedListener() { }
 
@@ -26,17 +26,15 @@ public final class SkippedListener {
                 }
             }
         }
-        AtomicBoolean skipped = DELIVERY.get();
-        if (skipped != null) {
-            skipped.set(true);
+        if (DELIVERY.isBound()) {
+            DELIVERY.get().set(true);
         }
     }
 
     /** The listener has settled its message itself. RabbitMQ would close the channel after a second answer. */
     static void cancel() {
-        AtomicBoolean skipped = DELIVERY.get();
-        if (skipped != null) {
-            skipped.set(false);
+        if (DELIVERY.isBound()) {
+            DELIVERY.get().set(false);
         }
     }
 }

@@ -62,12 +62,7 @@ public final class RpcRequest implements InboundRequest {
             return work.get();
         }
         outer = CurrentRequest.get();
-        InboundRequest previous = CurrentRequest.bind(this);
-        try {
-            return work.get();
-        } finally {
-            CurrentRequest.bind(previous);
-        }
+        return CurrentRequest.bind(this).call(work::get);
     }
 
     public RpcCall call() {

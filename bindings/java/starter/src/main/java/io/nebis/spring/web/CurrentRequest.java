@@ -7,24 +7,21 @@ import org.springframework.util.ClassUtils;
 public final class CurrentRequest {
     private static final boolean HAS_SERVLETS = isPresent("jakarta.servlet.http.HttpServletRequest")
             && isPresent("org.springframework.web.context.request.RequestContextHolder");
-    private static final ThreadLocal<InboundRequest> BOUND = new ThreadLocal<>();
+    private static final ScopedValue<InboundRequest> BOUND = ScopedValue.newInstance();
 
     private CurrentRequest() { }
 
     /** Returns {@link InboundRequest#NONE} if there is none. */
     public static InboundRequest get() {
-        InboundRequest bound = BOUND.get();
-        if (bound != null) {
-            return bound;
+        if (BOUND.isBound() && BOUND.get() != null) {
+            return BOUND.get();
         }
         return HAS_SERVLETS ? ServletInboundRequest.current() : InboundRequest.NONE;
     }
 
-    /** Puts a request from a Reactor context, or null, on this thread. Returns the one to restore afterwards. */
-    public static InboundRequest bind(InboundRequest request) {
-        InboundRequest previous = BOUND.get();
-        BOUND.set(request);
-        return previous;
+    /** Returns a scope in which the thread has this request, which is not a servlet's, or with null none of those. */
+    public static ScopedValue.Carrier bind(InboundRequest request) {
+        return ScopedValue.where(BOUND, request);
     }
 
     /** Returns whether the application has servlets. */

@@ -20,15 +20,14 @@ public final class TaskHeaders {
         }
     }
 
-    private static final ThreadLocal<InboundRequest> CURRENT = new ThreadLocal<>();
+    private static final ScopedValue<InboundRequest> CURRENT = ScopedValue.newInstance();
 
     /** By their spelling in lower case. */
     private final Map<String, String> names = new ConcurrentHashMap<>();
 
     /** Returns those headers and the notes of the request that has submitted this thread's task. */
     public static InboundRequest ofSubmitter() {
-        InboundRequest carried = CURRENT.get();
-        return carried == null || Jobs.isRunning() ? InboundRequest.NONE : carried;
+        return CURRENT.isBound() && !Jobs.isRunning() ? CURRENT.get() : InboundRequest.NONE;
     }
 
     public void carry(List<String> added) {
@@ -40,15 +39,7 @@ public final class TaskHeaders {
             return task;
         }
         InboundRequest carried = copyOf(CurrentRequest.get());
-        return () -> {
-            InboundRequest outer = CURRENT.get();
-            CURRENT.set(carried);
-            try {
-                task.run();
-            } finally {
-                CURRENT.set(outer);
-            }
-        };
+        return () -> ScopedValue.where(CURRENT, carried).run(task);
     }
 
     private InboundRequest copyOf(InboundRequest request) {
