@@ -33,11 +33,11 @@ final class DatabaseChoice {
     private static final String[] TUNING_KEYS =
         {"connect-timeout-millis", "statement-timeout-millis", "connections", "connection-wait-millis"};
 
-    private final NebisSettings settings;
+    private final ConnectionSettings settings;
     private final ConnectionChoice choice;
     private final String section;
 
-    DatabaseChoice(NebisSettings settings, ConnectionChoice choice, String section) {
+    DatabaseChoice(ConnectionSettings settings, ConnectionChoice choice, String section) {
         this.settings = settings;
         this.choice = choice;
         this.section = section;
@@ -85,7 +85,7 @@ final class DatabaseChoice {
         if (!choice.allowsApplication()) {
             throw new NebisStartupException("The pool of " + connection.origin() + " selects another database or "
                     + "schema than its URL, which a native driver cannot follow.", "Select it in the URL, remove "
-                    + ConnectionChoice.PROPERTY + ", or set " + NebisSettings.PREFIX + section + ".url.");
+                    + ConnectionChoice.PROPERTY + ", or set " + ConnectionSettings.PREFIX + section + ".url.");
         }
     }
 
@@ -138,7 +138,7 @@ final class DatabaseChoice {
 
     /** A restart must not lose the records of rows that stay. */
     private void useMemory(JdbcConnection connection, String problem) {
-        String key = NebisSettings.PREFIX + section;
+        String key = ConnectionSettings.PREFIX + section;
         if (!connection.isInMemory()) {
             throw new NebisStartupException("The embedded database of " + connection.origin() + " cannot hold Nebis's "
                     + "records: " + problem, "Set " + key + ".url to another database, such as jdbc:sqlite:nebis.db. "
@@ -185,11 +185,11 @@ final class DatabaseChoice {
                     DatabaseMetaData about = connection.getMetaData();
                     return about.getDatabaseProductName() + " " + about.getDatabaseProductVersion();
                 }
-            }, NebisSettings.DEFAULT_LIMIT.toMillis());
+            }, ConnectionSettings.DEFAULT_LIMIT.toMillis());
         } catch (ExecutionException | TimeoutException e) {
             // The message of the cause may quote a URL with a password.
             LOG.warn("The DataSource for {}{} gave no connection ({}), so its kind of database is not known",
-                    NebisSettings.PREFIX, section, NestedExceptionUtils.getMostSpecificCause(e).getClass().getName());
+                    ConnectionSettings.PREFIX, section, NestedExceptionUtils.getMostSpecificCause(e).getClass().getName());
             return "";
         }
     }
@@ -204,7 +204,7 @@ final class DatabaseChoice {
             return;
         }
         if (settings.hasAny(section, TLS_KEYS)) {
-            throw new NebisStartupException(NebisSettings.PREFIX + section + " has TLS keys of the native driver, but "
+            throw new NebisStartupException(ConnectionSettings.PREFIX + section + " has TLS keys of the native driver, but "
                     + "it connects with JDBC, because " + reason + ".",
                     "Put the TLS options into the JDBC URL instead.");
         }

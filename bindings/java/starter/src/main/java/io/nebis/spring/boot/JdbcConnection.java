@@ -168,14 +168,14 @@ final class JdbcConnection {
     }
 
     /** Fills in the keys of a data source that the user has not set. */
-    void copyTo(NebisSettings settings, String section) {
+    void copyTo(ConnectionSettings settings, String section) {
         if (!isSupported()) {
             String kind = url.replaceFirst("(?s)^((jdbc:)?\\w*).*", "$1");
             throw new NebisStartupException("Nebis cannot store its records in the database of " + origin + " ("
                     + (kind.equals("jdbc:sqlite") ? "SQLite without a file" : kind)
                     + "). It needs MySQL, MariaDB, PostgreSQL, TiDB, Redis, an SQLite file, or a DataSource for H2.",
-                    "Set " + NebisSettings.PREFIX + section + ".url to such a database, for example to "
-                    + "jdbc:sqlite:nebis.db. In tests, set " + NebisSettings.PREFIX + section + ".driver=memory.");
+                    "Set " + ConnectionSettings.PREFIX + section + ".url to such a database, for example to "
+                    + "jdbc:sqlite:nebis.db. In tests, set " + ConnectionSettings.PREFIX + section + ".driver=memory.");
         }
         settings.offer(section + ".url", urlForEngine(), "the URL of " + origin);
         if (url.startsWith("jdbc:sqlite:")) {

@@ -40,10 +40,10 @@ final class LoginFollower implements AutoCloseable {
             if (login != null && !login.equals(known.get(section))) {
                 known.put(section, login);
                 engine.setLogin(section, login.username(), login.password());
-                LOG.info("{}{} now uses the application's new login", NebisSettings.PREFIX, section);
+                LOG.info("{}{} now uses the application's new login", ConnectionSettings.PREFIX, section);
             }
         } catch (NativeException e) {
-            LOG.warn("{}{} cannot use the application's new login: {}", NebisSettings.PREFIX, section, e.getMessage());
+            LOG.warn("{}{} cannot use the application's new login: {}", ConnectionSettings.PREFIX, section, e.getMessage());
         } catch (RuntimeException e) {  // a pool may be in the middle of its replacement
             LOG.debug("The login for {} could not be read: {}", section, e.getClass().getName());
         }

@@ -58,7 +58,7 @@ enum RecordPlace {
         if (byPool.hasTable()) {
             throw new NebisStartupException("The URL of " + connection.origin() + " selects '" + byUrl.name()
                     + "' and its pool selects '" + byPool.name() + "'. Both have the table " + table
-                    + ", so instances could use different ones.", "Set " + NebisSettings.PREFIX + section
+                    + ", so instances could use different ones.", "Set " + ConnectionSettings.PREFIX + section
                     + ".url to the one that has this service's records. `nebis copy --keep-extra` merges the two.");
         }
         return URL;
@@ -112,7 +112,7 @@ enum RecordPlace {
                     row.next();
                     return new Found(row.getString(1), row.getInt(2) > 0, row.getInt(3) > 0);
                 }
-            }, NebisSettings.DEFAULT_LIMIT.toMillis());
+            }, ConnectionSettings.DEFAULT_LIMIT.toMillis());
         } catch (ExecutionException | TimeoutException e) {
             return null;
         }

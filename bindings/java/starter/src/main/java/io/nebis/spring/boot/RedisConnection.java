@@ -147,7 +147,7 @@ final class RedisConnection {
     }
 
     /** Fills in the keys of a lock service or data source that the user has not set. */
-    void copyKeys(NebisSettings settings, String section, boolean withLogin) {
+    void copyKeys(ConnectionSettings settings, String section, boolean withLogin) {
         boolean ownUser = settings.hasAny(section, "username", "user");
         boolean ownLogin = ownUser && settings.hasAny(section, "password", "password-file");
         settings.offer(section + ".driver", "redis", origin);
@@ -163,15 +163,15 @@ final class RedisConnection {
     }
 
     /** Fills in the keys for the native driver, which reads certificates only from files. */
-    void copyTo(NebisSettings settings, String section) {
+    void copyTo(ConnectionSettings settings, String section) {
         copyKeys(settings, section, true);
         if (bundle == null) {
             return;
         }
         if (hasClientCertificate() && !settings.hasAny(section, "tls-cert-file")) {
             throw new NebisStartupException("The SSL bundle of " + origin + " has a client certificate, which Nebis "
-                    + "can read only from PEM files.", "Set " + NebisSettings.PREFIX + section + ".tls-cert-file and "
-                    + NebisSettings.PREFIX + section + ".tls-key-file.");
+                    + "can read only from PEM files.", "Set " + ConnectionSettings.PREFIX + section + ".tls-cert-file and "
+                    + ConnectionSettings.PREFIX + section + ".tls-key-file.");
         }
         KeyStore trusted = bundle.getStores().getTrustStore();
         if (trusted != null && !settings.hasAny(section, "tls-ca-file")) {
@@ -195,7 +195,7 @@ final class RedisConnection {
             return Files.writeString(file, pem);
         } catch (IOException | GeneralSecurityException e) {
             throw new NebisStartupException("The trusted certificates of " + origin + " cannot be copied to a file: "
-                    + e, "Set " + NebisSettings.PREFIX + section + ".tls-ca-file to a PEM file.");
+                    + e, "Set " + ConnectionSettings.PREFIX + section + ".tls-ca-file to a PEM file.");
         }
     }
 }

@@ -14,7 +14,7 @@ final class RedisProbe {
     private RedisProbe() { }
 
     /** Waits as long as the engine waits for a store. With an explicit {@code fail-open: true}, it does nothing. */
-    static void check(NativeEngine engine, NebisSettings settings) {
+    static void check(NativeEngine engine, ConnectionSettings settings) {
         String failOpen = settings.get("fail-open");
         if (failOpen == null ? settings.hasAutomaticLock() : failOpen.matches("(?i)true|yes|on")) {
             return;
@@ -24,7 +24,7 @@ final class RedisProbe {
             if (System.nanoTime() - deadline >= 0 || !pause()) {
                 throw new NebisStartupException("Nebis cannot start: " + problem + ".", "Start Redis, or correct "
                         + settings.connectionOrigin("lock") + ". To start while Redis is unavailable, set "
-                        + NebisSettings.PREFIX + "fail-open=true. To run without Redis, set " + NebisSettings.PREFIX
+                        + ConnectionSettings.PREFIX + "fail-open=true. To run without Redis, set " + ConnectionSettings.PREFIX
                         + "lock.driver=local.");
             }
         }

@@ -20,12 +20,12 @@ final class RedisSections {
     private static final Pattern NAMES_REDIS = Pattern.compile(
             "(lock|(?:locks|datasources)\\.[^=]+)\\.(?:driver|url)=\\s*(?i:redis|valkey)s?(?::.*)?\\s*");
 
-    private final NebisSettings settings;
+    private final ConnectionSettings settings;
     private final Environment environment;
     private final ConfigurableListableBeanFactory beans;
     private final ConnectionChoice choice;
 
-    RedisSections(NebisSettings settings, Environment environment, ConfigurableListableBeanFactory beans,
+    RedisSections(ConnectionSettings settings, Environment environment, ConfigurableListableBeanFactory beans,
                   ConnectionChoice choice) {
         this.settings = settings;
         this.environment = environment;

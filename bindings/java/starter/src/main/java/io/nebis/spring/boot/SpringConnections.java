@@ -17,17 +17,17 @@ final class SpringConnections {
     private static final String PRIMARY = "primary";
     private static final Pattern SECTION = Pattern.compile("datasources\\.(.+)\\.[^.]+");
 
-    private final NebisSettings settings;
+    private final ConnectionSettings settings;
     private final Environment environment;
     private final ConfigurableListableBeanFactory beans;
     private final ConnectionChoice choice;
     private boolean recordsInMemory;
 
-    SpringConnections(NebisSettings settings, Environment environment, ConfigurableListableBeanFactory beans) {
+    SpringConnections(ConnectionSettings settings, Environment environment, ConfigurableListableBeanFactory beans) {
         this(settings, environment, beans, new ConnectionChoice(environment));
     }
 
-    SpringConnections(NebisSettings settings, Environment environment, ConfigurableListableBeanFactory beans,
+    SpringConnections(ConnectionSettings settings, Environment environment, ConfigurableListableBeanFactory beans,
                       ConnectionChoice choice) {
         this.choice = choice;
         this.settings = settings;
@@ -192,8 +192,8 @@ final class SpringConnections {
     }
 
     private String ownAddressRemedy(String section) {
-        return "Set " + NebisSettings.PREFIX + section + ".url, with username and password, or set "
-                + NebisSettings.PREFIX + "datasource-name to the name of a connection pool. DataSource beans: "
+        return "Set " + ConnectionSettings.PREFIX + section + ".url, with username and password, or set "
+                + ConnectionSettings.PREFIX + "datasource-name to the name of a connection pool. DataSource beans: "
                 + dataSourceBeans() + ".";
     }
 
@@ -206,8 +206,8 @@ final class SpringConnections {
     private NebisStartupException askForMongo(String section, String property) {
         String problem = "The application's only database is MongoDB, which Nebis does not use unless it is told to.";
         String remedy = !choice.hasDriver("mongodb") ? "This platform's library has no MongoDB store, so set "
-                + NebisSettings.PREFIX + section + ".url to a Redis or an SQL database."
-                : "Set " + NebisSettings.PREFIX + section + ".url="
+                + ConnectionSettings.PREFIX + section + ".url to a Redis or an SQL database."
+                : "Set " + ConnectionSettings.PREFIX + section + ".url="
                 + (property.endsWith("uri") ? "${" + property + "}" : "mongodb://host/database")
                 + ", and install libmongoc; see docs/stores.md.";
         return new NebisStartupException(problem, remedy + " If the application has run with Nebis before, its records "
@@ -220,7 +220,7 @@ final class SpringConnections {
         if (mongoProperty() != null) {
             return askForMongo(section, mongoProperty());
         }
-        String key = NebisSettings.PREFIX + section;
+        String key = ConnectionSettings.PREFIX + section;
         return new NebisStartupException("Nebis has no place for its records: the application has neither a "
                 + "DataSource nor Redis.", "Add one of them, or set " + key + ".url to a database that all instances "
                 + "share." + (!choice.hasDriver("sqlite") ? "" : " A single instance can use " + key

@@ -10,7 +10,7 @@ import org.springframework.core.SpringProperties;
 
 /** Rewrites the engine's start-up errors in terms of Spring's properties and of what a Java user has at hand. */
 final class StartupErrors {
-    private static final String PREFIX = NebisSettings.PREFIX;
+    private static final String PREFIX = ConnectionSettings.PREFIX;
     /** The engine names the place of a setting as "--set KEY", and often repeats the key after it. */
     private static final Pattern PLACE =
             Pattern.compile("--set ([^\\n]+?)(?:: (?:\\1: )?|(?=\\)?$))", Pattern.MULTILINE);
@@ -19,7 +19,7 @@ final class StartupErrors {
 
     private StartupErrors() { }
 
-    static NebisStartupException explain(NativeException failure, NebisSettings settings) {
+    static NebisStartupException explain(NativeException failure, ConnectionSettings settings) {
         return new NebisStartupException("Nebis cannot start: " + problem(failure, settings),
                 remedy(failure, settings) + remedyForTrainingRun());
     }
@@ -35,7 +35,7 @@ final class StartupErrors {
         return failure.code().matches("store-url|(mysql|postgres)-(login|tls|address)");
     }
 
-    static String problem(NativeException failure, NebisSettings settings) {
+    static String problem(NativeException failure, ConnectionSettings settings) {
         String problem = PLACE.matcher(failure.getMessage()).replaceAll(place -> Matcher.quoteReplacement(
                 settings.origin(place.group(1)) + (place.group().endsWith(": ") ? ": " : "")));
         if (failure.code().endsWith("-no-table")) {
@@ -49,7 +49,7 @@ final class StartupErrors {
         return warning.replace("--set ", PREFIX);
     }
 
-    private static String remedy(NativeException failure, NebisSettings settings) {
+    private static String remedy(NativeException failure, ConnectionSettings settings) {
         Matcher url = URL_KEY.matcher(failure.getMessage());
         if (url.find() && !settings.origin(url.group(1) + ".url").contains(".idempotent.")) {
             return "To leave the application's URL as it is, give Nebis its own: set " + PREFIX + url.group(1)
