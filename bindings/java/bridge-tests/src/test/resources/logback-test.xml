@@ -5,7 +5,7 @@
       <pattern>%d{HH:mm:ss.SSS} %level %logger{0}: %message%n%exception{3}</pattern>
     </encoder>
   </appender>
-  <logger name="io.nebis.spring.boot.ConnectionChoice" level="info"/>
+  <logger name="io.nebis.spring.connection.ConnectionChoice" level="info"/>
   <root level="warn">
     <appender-ref ref="console"/>
   </root>

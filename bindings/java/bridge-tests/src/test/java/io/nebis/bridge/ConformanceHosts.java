@@ -2,8 +2,8 @@
 package io.nebis.bridge;
 
 import io.nebis.jni.Host;
-import io.nebis.spring.boot.Connectors;
-import io.nebis.spring.host.JdbcHost;
+import io.nebis.spring.connection.Connectors;
+import io.nebis.spring.connection.host.JdbcHost;
 import java.sql.SQLException;
 
 /** Called by tests/spring/bridge_conformance.cpp. */

@@ -2,7 +2,7 @@
 package io.nebis.bridge;
 
 import io.nebis.jni.Host;
-import io.nebis.spring.redis.ClientFactory;
+import io.nebis.spring.connection.redis.ClientFactory;
 import java.util.Set;
 import org.springframework.data.redis.connection.RedisClusterConfiguration;
 import org.springframework.data.redis.connection.RedisConfiguration.WithAuthentication;

@@ -143,7 +143,8 @@ class WebFluxTest {
                 IntStream.range(0, 50).mapToObj(i -> App.send("/wait", order(slow))).toList();
         App.until(() -> Payments.KEYS.get() >= keys + waiting.size());
         App.until(() -> Thread.getAllStackTraces().values().stream().flatMap(Arrays::stream)
-                .noneMatch(frame -> frame.getClassName().startsWith("io.nebis.spring.core.")));
+                .noneMatch(frame -> frame.getClassName().matches(
+                        "io\\.nebis\\.spring\\.(core|request|attempt|replay|declare|recovery)\\..*")));
         assertThat(post("/orders", order).statusCode()).as("the only event loop is free").isEqualTo(201);
         assertThat(waiting).noneMatch(CompletableFuture::isDone);
         slow.result.complete("paid");

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import io.nebis.spring.effects.LastingWrites;
+import io.nebis.spring.watch.effects.LastingWrites;
 import java.sql.CallableStatement;
 import java.sql.Connection;
 import java.sql.SQLException;

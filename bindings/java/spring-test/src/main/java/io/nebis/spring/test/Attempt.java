@@ -3,7 +3,7 @@ package io.nebis.spring.test;
 
 import io.nebis.jni.NativeCall;
 import io.nebis.jni.SimulatedCrash;
-import io.nebis.spring.core.IdempotentMethod;
+import io.nebis.spring.declare.IdempotentMethod;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;

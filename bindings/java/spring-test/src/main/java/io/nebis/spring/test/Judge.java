@@ -2,9 +2,9 @@
 package io.nebis.spring.test;
 
 import io.nebis.spring.RejectedException;
-import io.nebis.spring.effects.DeclaredEffects;
-import io.nebis.spring.core.IdempotentMethod;
+import io.nebis.spring.declare.IdempotentMethod;
 import io.nebis.spring.test.CrashReport.Verdict;
+import io.nebis.spring.watch.effects.DeclaredEffects;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

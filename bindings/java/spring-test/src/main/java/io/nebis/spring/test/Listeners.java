@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.test;
 
-import io.nebis.spring.json.Supertypes;
-import io.nebis.spring.method.MethodKind;
+import io.nebis.spring.declare.MethodKind;
+import io.nebis.spring.support.Supertypes;
 import java.lang.reflect.Method;
 import java.util.Arrays;
 import java.util.Set;

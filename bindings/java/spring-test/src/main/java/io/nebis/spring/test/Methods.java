@@ -2,8 +2,8 @@
 package io.nebis.spring.test;
 
 import io.nebis.spring.IdempotentStep;
-import io.nebis.spring.json.Supertypes;
-import io.nebis.spring.core.IdempotentMethod;
+import io.nebis.spring.declare.IdempotentMethod;
+import io.nebis.spring.support.Supertypes;
 import io.nebis.spring.support.SuspendFunctions;
 import io.nebis.spring.web.HttpValues;
 import java.lang.reflect.Method;

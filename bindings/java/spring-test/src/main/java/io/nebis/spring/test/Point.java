@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.test;
 
-import io.nebis.spring.effects.DeclaredEffects;
-import io.nebis.spring.core.IdempotentMethod;
+import io.nebis.spring.declare.IdempotentMethod;
+import io.nebis.spring.watch.effects.DeclaredEffects;
 
 /**
  * A place at which a request can be interrupted.

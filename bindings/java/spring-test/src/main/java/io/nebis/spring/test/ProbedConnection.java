@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.test;
 
-import io.nebis.spring.effects.ConnectionProbe;
-import io.nebis.spring.json.Supertypes;
+import io.nebis.spring.support.Supertypes;
+import io.nebis.spring.watch.effects.ConnectionProbe;
 import java.lang.reflect.Array;
 import java.lang.reflect.Modifier;
 import java.sql.Connection;

@@ -2,9 +2,9 @@
 package io.nebis.spring.test;
 
 import io.nebis.jni.NativeCall;
-import io.nebis.spring.core.CrashHooks;
-import io.nebis.spring.core.Execution;
-import io.nebis.spring.core.IdempotentMethod;
+import io.nebis.spring.attempt.CrashHooks;
+import io.nebis.spring.attempt.Execution;
+import io.nebis.spring.declare.IdempotentMethod;
 import io.nebis.spring.support.CurrentAttempt;
 import io.nebis.spring.web.CurrentRequest;
 import java.io.IOException;

@@ -5,9 +5,9 @@ import io.nebis.jni.Answer;
 import io.nebis.jni.NativeCall;
 import io.nebis.jni.Outcome;
 import io.nebis.spring.IdempotentException;
-import io.nebis.spring.effects.Progress;
-import io.nebis.spring.effects.WriteWatch;
-import io.nebis.spring.core.IdempotentMethod;
+import io.nebis.spring.declare.IdempotentMethod;
+import io.nebis.spring.watch.effects.Progress;
+import io.nebis.spring.watch.effects.WriteWatch;
 import java.util.Optional;
 
 /** One call of a protected method or step. Its own thread writes it, and the test's thread reads it. */

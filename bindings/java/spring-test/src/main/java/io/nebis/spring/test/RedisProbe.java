@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.test;
 
-import io.nebis.spring.json.Supertypes;
+import io.nebis.spring.support.Supertypes;
 import java.lang.reflect.Modifier;
 import java.util.Set;
 import java.util.regex.Pattern;

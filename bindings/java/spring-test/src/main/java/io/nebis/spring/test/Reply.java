@@ -2,8 +2,8 @@
 package io.nebis.spring.test;
 
 import io.nebis.spring.IdempotentException;
-import io.nebis.spring.core.IdempotentMethod;
-import io.nebis.spring.method.MethodKind;
+import io.nebis.spring.declare.IdempotentMethod;
+import io.nebis.spring.declare.MethodKind;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;

@@ -10,7 +10,7 @@ import io.nebis.shop.Services;
 import io.nebis.shop.Shop;
 import io.nebis.spring.IdempotentContext;
 import io.nebis.spring.IdempotentException;
-import io.nebis.spring.core.Execution;
+import io.nebis.spring.attempt.Execution;
 import io.nebis.spring.test.CrashReport.Verdict;
 import java.io.UncheckedIOException;
 import java.net.SocketTimeoutException;

@@ -10,7 +10,7 @@ import io.nebis.shop.Payments;
 import io.nebis.shop.Services;
 import io.nebis.shop.Shop;
 import io.nebis.spring.IdempotentContext;
-import io.nebis.spring.core.Execution;
+import io.nebis.spring.attempt.Execution;
 import io.nebis.spring.support.CallingAttempt;
 import io.nebis.spring.test.CrashReport.Verdict;
 import java.util.concurrent.CompletableFuture;

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.nebis.shop.Mailer;
 import io.nebis.spring.Idempotent;
+import io.nebis.spring.attempt.CrashHooks;
 import io.nebis.spring.boot.NebisEngineAutoConfiguration;
-import io.nebis.spring.core.CrashHooks;
 import io.nebis.spring.core.IdempotentConfiguration;
 import io.nebis.spring.jdbc.LocalTransactionConfiguration;
 import io.nebis.spring.test.CrashReport.Verdict;

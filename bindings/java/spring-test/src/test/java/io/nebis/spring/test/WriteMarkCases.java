@@ -8,7 +8,7 @@ import io.nebis.jni.SimulatedCrash;
 import io.nebis.shop.Services;
 import io.nebis.spring.IdempotentContext;
 import io.nebis.spring.IdempotentException;
-import io.nebis.spring.core.Execution;
+import io.nebis.spring.attempt.Execution;
 import io.nebis.spring.test.CrashReport.Verdict;
 import java.sql.Connection;
 import java.sql.Statement;

@@ -3,6 +3,7 @@ package io.nebis.spring.boot;
 
 import io.nebis.jni.NativeEngine;
 import io.nebis.jni.NativeException;
+import io.nebis.spring.connection.StartupErrors;
 import java.util.List;
 import java.util.stream.Stream;
 

@@ -4,6 +4,8 @@ package io.nebis.spring.boot;
 import io.nebis.jni.NativeAdmin;
 import io.nebis.jni.NativeEngine;
 import io.nebis.jni.NativeException;
+import io.nebis.spring.connection.StartupErrors;
+import io.nebis.spring.support.NebisStartupException;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;

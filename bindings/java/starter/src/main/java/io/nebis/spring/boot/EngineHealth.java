@@ -2,6 +2,8 @@
 package io.nebis.spring.boot;
 
 import io.nebis.jni.NativeEngine;
+import io.nebis.spring.connection.StartupErrors;
+import io.nebis.spring.support.Getters;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;

@@ -2,6 +2,7 @@
 package io.nebis.spring.boot;
 
 import io.nebis.jni.NativeLibraryException;
+import io.nebis.spring.support.NebisStartupException;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.boot.diagnostics.FailureAnalyzer;
 

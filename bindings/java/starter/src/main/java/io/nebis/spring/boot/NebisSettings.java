@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.boot;
 
+import io.nebis.spring.connection.EngineSettings;
 import java.util.Optional;
 
 /**
@@ -8,7 +9,7 @@ import java.util.Optional;
  * as in the configuration reference. A list is one value, separated by commas. Change the settings only in a
  * {@link NebisSettingsCustomizer}.
  */
-public final class NebisSettings extends ConnectionSettings {
+public final class NebisSettings extends EngineSettings {
     /** Returns the value in the operation's section, or else the one for all operations, or else null. */
     public String forOperation(String operation, String key) {
         return Optional.ofNullable(get("operations." + operation + "." + key)).orElse(get(key));

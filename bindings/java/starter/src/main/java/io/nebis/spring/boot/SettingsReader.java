@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.boot;
 
+import io.nebis.spring.support.NebisStartupException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -3,7 +3,7 @@ package io.nebis.spring.calls;
 
 import io.nebis.spring.support.EffectScope;
 import io.nebis.spring.support.Mocks;
-import io.nebis.spring.support.SpringFields;
+import io.nebis.spring.watch.SpringFields;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.lang.reflect.Method;

@@ -5,7 +5,7 @@ import io.nebis.spring.IdempotentContext;
 import io.nebis.spring.support.CallingAttempt;
 import io.nebis.spring.support.EffectScope;
 import io.nebis.spring.support.Mocks;
-import io.nebis.spring.support.SpringFields;
+import io.nebis.spring.watch.SpringFields;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.reactivestreams.Publisher;
 import org.springframework.beans.factory.config.BeanPostProcessor;

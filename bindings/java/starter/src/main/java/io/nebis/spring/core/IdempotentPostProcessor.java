@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
-import io.nebis.spring.checks.StartupChecks;
+import io.nebis.spring.attempt.RunningAttempt;
+import io.nebis.spring.declare.StartupChecks;
 import io.nebis.spring.support.Mocks;
 import io.nebis.spring.support.Wrappers;
 import java.lang.reflect.Method;

@@ -3,9 +3,13 @@ package io.nebis.spring.core;
 
 import io.nebis.jni.NativeCall;
 import io.nebis.jni.Request;
-import io.nebis.spring.listener.Delivery;
-import io.nebis.spring.listener.SkippedListener;
-import io.nebis.spring.method.ReturnTypes;
+import io.nebis.spring.attempt.Claims;
+import io.nebis.spring.attempt.RunningAttempt;
+import io.nebis.spring.declare.FailureClassifier;
+import io.nebis.spring.listener.delivery.Delivery;
+import io.nebis.spring.listener.delivery.SkippedListener;
+import io.nebis.spring.request.Invocation;
+import io.nebis.spring.value.ReturnTypes;
 
 /** The call of a protected method for a container's message. */
 final class ListenerCall implements Delivery.Call {

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
-import io.nebis.spring.method.ReturnTypes;
+import io.nebis.spring.replay.AuthorizedMonoAdvice;
+import io.nebis.spring.value.ReturnTypes;
 import java.lang.reflect.Method;
 import java.util.Arrays;
 import org.springframework.aop.Advisor;

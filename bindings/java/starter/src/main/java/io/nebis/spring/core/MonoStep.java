@@ -2,9 +2,10 @@
 package io.nebis.spring.core;
 
 import io.nebis.spring.IdempotentContext;
-import io.nebis.spring.effects.ReactiveEffects;
+import io.nebis.spring.request.Invocation;
 import io.nebis.spring.steps.ParallelSteps;
 import io.nebis.spring.steps.StepCall;
+import io.nebis.spring.watch.effects.ReactiveEffects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.aopalliance.intercept.MethodInvocation;
 import reactor.core.publisher.Mono;

@@ -2,6 +2,9 @@
 package io.nebis.spring.core;
 
 import io.nebis.spring.Idempotent;
+import io.nebis.spring.attempt.CrashHooks;
+import io.nebis.spring.attempt.RunningAttempt;
+import io.nebis.spring.replay.AdviceChain;
 import org.aopalliance.aop.Advice;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;

@@ -2,13 +2,15 @@
 package io.nebis.spring.core;
 
 import io.nebis.spring.IdempotentException;
-import io.nebis.spring.checks.StartupChecks;
-import io.nebis.spring.effects.Effects;
-import io.nebis.spring.method.ReturnTypes;
+import io.nebis.spring.declare.IdempotentMethod;
+import io.nebis.spring.declare.StartupChecks;
+import io.nebis.spring.request.Invocation;
 import io.nebis.spring.steps.StepCall;
 import io.nebis.spring.steps.StepRequest;
 import io.nebis.spring.support.CurrentAttempt;
 import io.nebis.spring.support.EffectScope;
+import io.nebis.spring.value.ReturnTypes;
+import io.nebis.spring.watch.effects.Effects;
 import java.lang.reflect.Method;
 import java.util.Collection;
 import java.util.Map;

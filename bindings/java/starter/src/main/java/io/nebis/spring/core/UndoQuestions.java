@@ -3,6 +3,7 @@ package io.nebis.spring.core;
 
 import io.nebis.jni.NativeException;
 import io.nebis.spring.IdempotentException;
+import io.nebis.spring.declare.IdempotentMethod;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedSet;

@@ -1,3 +1,3 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Internal. Intercepts the protected methods, and runs their attempts. */
+/** Internal. Intercepts the protected methods, and connects the other packages. */
 package io.nebis.spring.core;

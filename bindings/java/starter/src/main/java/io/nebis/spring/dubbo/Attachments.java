@@ -2,7 +2,7 @@
 package io.nebis.spring.dubbo;
 
 import io.nebis.jni.Header;
-import io.nebis.spring.json.ArgumentJson;
+import io.nebis.spring.arguments.ArgumentJson;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

@@ -2,8 +2,8 @@
 package io.nebis.spring.jdbc;
 
 import io.nebis.jni.NativeOperation;
-import io.nebis.spring.core.Execution;
-import io.nebis.spring.core.TransactionPlan;
+import io.nebis.spring.attempt.Execution;
+import io.nebis.spring.attempt.TransactionPlan;
 import java.util.ArrayList;
 import java.util.List;
 import org.aopalliance.intercept.MethodInvocation;

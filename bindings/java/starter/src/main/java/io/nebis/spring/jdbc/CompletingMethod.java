@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.jdbc;
 
-import io.nebis.spring.core.DeclaredMethod;
-import io.nebis.spring.effects.Completion;
+import io.nebis.spring.declare.DeclaredMethod;
+import io.nebis.spring.watch.effects.Completion;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.jdbc;
 
-import io.nebis.spring.boot.Pools;
-import io.nebis.spring.core.DeclaredMethod;
+import io.nebis.spring.connection.Pools;
+import io.nebis.spring.declare.DeclaredMethod;
 import io.nebis.spring.support.Wrappers;
 import java.lang.reflect.Method;
 import java.util.List;

@@ -2,15 +2,15 @@
 package io.nebis.spring.jdbc;
 
 import io.nebis.jni.Ending;
-import io.nebis.spring.core.AttemptEnd;
-import io.nebis.spring.core.Execution;
-import io.nebis.spring.effects.DeclaredEffects;
-import io.nebis.spring.effects.Effects;
-import io.nebis.spring.effects.GlobalWrites;
-import io.nebis.spring.effects.Writes;
+import io.nebis.spring.attempt.AttemptEnd;
+import io.nebis.spring.attempt.Execution;
 import io.nebis.spring.rpc.LateReply;
 import io.nebis.spring.rules.AttemptRules;
 import io.nebis.spring.rules.Facts.TransactionEnd;
+import io.nebis.spring.watch.effects.DeclaredEffects;
+import io.nebis.spring.watch.effects.Effects;
+import io.nebis.spring.watch.effects.GlobalWrites;
+import io.nebis.spring.watch.effects.Writes;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import org.aopalliance.intercept.MethodInvocation;

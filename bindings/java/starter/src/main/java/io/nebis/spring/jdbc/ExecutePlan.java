@@ -2,12 +2,12 @@
 package io.nebis.spring.jdbc;
 
 import io.nebis.spring.NotExecutedException;
-import io.nebis.spring.core.Execution;
-import io.nebis.spring.core.TransactionPlan;
-import io.nebis.spring.effects.Completion;
-import io.nebis.spring.effects.GlobalWrites;
-import io.nebis.spring.effects.WriteMark;
+import io.nebis.spring.attempt.Execution;
+import io.nebis.spring.attempt.TransactionPlan;
 import io.nebis.spring.rules.Facts.TransactionEnd;
+import io.nebis.spring.watch.effects.Completion;
+import io.nebis.spring.watch.effects.GlobalWrites;
+import io.nebis.spring.watch.effects.WriteMark;
 import java.util.List;
 import org.aopalliance.intercept.MethodInvocation;
 import org.springframework.transaction.support.TransactionSynchronizationManager;

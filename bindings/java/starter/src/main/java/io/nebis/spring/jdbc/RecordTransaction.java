@@ -6,8 +6,8 @@ import io.nebis.jni.NativeException;
 import io.nebis.jni.Result;
 import io.nebis.spring.IdempotentException;
 import io.nebis.spring.NotExecutedException;
-import io.nebis.spring.core.AttemptEnd;
-import io.nebis.spring.core.Execution;
+import io.nebis.spring.attempt.AttemptEnd;
+import io.nebis.spring.attempt.Execution;
 import io.nebis.spring.rules.Facts.Circumstance;
 import org.springframework.transaction.TransactionStatus;
 

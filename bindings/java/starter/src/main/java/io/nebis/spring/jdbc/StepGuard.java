@@ -3,9 +3,9 @@ package io.nebis.spring.jdbc;
 
 import io.nebis.jni.NativeException;
 import io.nebis.spring.IdempotentException;
-import io.nebis.spring.core.Execution;
-import io.nebis.spring.effects.Effects;
+import io.nebis.spring.attempt.Execution;
 import io.nebis.spring.steps.StepTransaction;
+import io.nebis.spring.watch.effects.Effects;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.transaction.TransactionStatus;

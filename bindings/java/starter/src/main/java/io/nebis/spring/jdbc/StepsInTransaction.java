@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.jdbc;
 
-import io.nebis.spring.core.DeclaredMethod;
-import io.nebis.spring.effects.DeclaredEffects;
+import io.nebis.spring.declare.DeclaredMethod;
+import io.nebis.spring.watch.effects.DeclaredEffects;
 import org.springframework.transaction.TransactionDefinition;
 
 /** Stops the start for a transaction with steps that could lose rows or a step's value. */

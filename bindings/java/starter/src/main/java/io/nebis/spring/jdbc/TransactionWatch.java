@@ -2,8 +2,8 @@
 package io.nebis.spring.jdbc;
 
 import io.nebis.jni.Ending;
-import io.nebis.spring.effects.LateCommit;
-import io.nebis.spring.effects.Writes;
+import io.nebis.spring.watch.effects.LateCommit;
+import io.nebis.spring.watch.effects.Writes;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.Set;

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonBackReference;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.core.io.SerializedString;
+import io.nebis.spring.support.Supertypes;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
@@ -33,9 +34,9 @@ import org.springframework.util.ReflectionUtils;
 import org.springframework.util.StringUtils;
 
 /** The stored fields of a class, and the ways to create its objects. Inspecting a class does not initialize it. */
-final class DataClass {
+public final class DataClass {
     /** The getter may be null. A hidden member is one that the application's JSON leaves out. */
-    record Member(Field field, SerializedString name, List<String> aliases, Method getter, boolean hidden) { }
+    public record Member(Field field, SerializedString name, List<String> aliases, Method getter, boolean hidden) { }
 
     private static final Set<Class<?>> BASES = Set.of(Object.class, Record.class, Number.class, ArrayList.class,
             LinkedList.class, HashSet.class, LinkedHashSet.class, HashMap.class, LinkedHashMap.class);
@@ -45,7 +46,7 @@ final class DataClass {
             "org.springframework.beans.factory.FactoryBean", "org.springframework.core.io.InputStreamSource",
             "org.springframework.aop.SpringProxy", "org.hibernate.engine.spi.PersistentAttributeInterceptable");
 
-    final List<Member> members = new ArrayList<>();
+    public final List<Member> members = new ArrayList<>();
     private final Class<?> type;
     private final List<Field> transients = new ArrayList<>();
     private final Field singleton;
@@ -55,7 +56,7 @@ final class DataClass {
     private final MethodHandle insert;
     private volatile Constructor<?> blank;
 
-    DataClass(Class<?> type) throws ReflectiveOperationException {
+    public DataClass(Class<?> type) throws ReflectiveOperationException {
         this.type = type;
         Class<?> top = type;
         Set<String> names = new HashSet<>();
@@ -76,7 +77,7 @@ final class DataClass {
         insert = findInsert(top);
     }
 
-    static boolean isData(Class<?> type) {
+    public static boolean isData(Class<?> type) {
         if (Supertypes.isJdk(type) || Modifier.isAbstract(type.getModifiers()) || type.isAnonymousClass()
                 || type.isSynthetic() || type.getName().contains("$$") || !BASES.contains(jdkBase(type))) {
             return false;
@@ -87,17 +88,17 @@ final class DataClass {
     }
 
     /** Returns whether a field that is not stored has a value. */
-    boolean hasTransientValue(Object object) {
+    public boolean hasTransientValue(Object object) {
         return !transients.isEmpty()
                 && transients.stream().anyMatch(field -> !isUnset(field, ReflectionUtils.getField(field, object)));
     }
 
     /** Returns whether the value is the one that a field has before it is assigned. */
-    static boolean isUnset(Field field, Object value) {
+    public static boolean isUnset(Field field, Object value) {
         return value == null || field.getType().isPrimitive() && value.equals(unsetValue(field));
     }
 
-    static Object unsetValue(Field field) {
+    public static Object unsetValue(Field field) {
         return field.getType().isPrimitive() ? Array.get(Array.newInstance(field.getType(), 1), 0) : null;
     }
 

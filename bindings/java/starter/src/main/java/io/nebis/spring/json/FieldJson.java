@@ -31,8 +31,8 @@ public final class FieldJson {
     static final String CLASS = "@class";
     static final String VALUE = "@value";
     static final String REFERENCE = "@ref";
-    static final int MAX_DEPTH = 200;
-    static final ObjectMapper JSON = new ObjectMapper();
+    public static final int MAX_DEPTH = 200;
+    public static final ObjectMapper JSON = new ObjectMapper();
     private static final ObjectReader TREES = JSON.readerFor(JsonNode.class);
     private static final byte[] PREFIX = "fields:".getBytes(StandardCharsets.US_ASCII);
     private static final Log LOG = LogFactory.getLog(FieldJson.class);
@@ -40,7 +40,7 @@ public final class FieldJson {
     private final AllowedClasses allowed = new AllowedClasses();
     private final Map<JavaType, Slot> slots = new ConcurrentHashMap<>();
 
-    FieldJson() { }
+    public FieldJson() { }
 
     /** Returns whether stored bytes are in this format. */
     public static boolean wrote(byte[] stored) {
@@ -52,7 +52,7 @@ public final class FieldJson {
         allowed.addApplicationPackage(name);
     }
 
-    boolean isApplication(Class<?> type) {
+    public boolean isApplication(Class<?> type) {
         return allowed.isApplication(type);
     }
 

@@ -2,6 +2,7 @@
 package io.nebis.spring.json;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.nebis.spring.support.Supertypes;
 import java.io.IOException;
 import java.lang.reflect.Array;
 import java.util.ArrayList;

@@ -25,6 +25,7 @@ import com.fasterxml.jackson.databind.type.TypeFactory;
 import com.fasterxml.jackson.databind.util.StdConverter;
 import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
 import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
+import io.nebis.spring.support.Supertypes;
 import java.io.IOException;
 import java.lang.reflect.Type;
 import org.springframework.beans.factory.BeanFactory;

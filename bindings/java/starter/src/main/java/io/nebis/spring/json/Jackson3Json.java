@@ -2,6 +2,7 @@
 package io.nebis.spring.json;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import io.nebis.spring.support.Supertypes;
 import java.lang.reflect.Type;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.core.GenericTypeResolver;

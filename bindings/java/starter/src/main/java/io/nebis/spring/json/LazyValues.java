@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.json;
 
+import io.nebis.spring.support.Accessors;
+import io.nebis.spring.support.Supertypes;
 import java.util.Set;
 
 /** What Hibernate and MyBatis put in the place of data that they load on demand. */
-enum LazyValues {
+public enum LazyValues {
     NONE, HIBERNATE_PROXY, HIBERNATE_COLLECTION, MYBATIS_PROXY;
 
     private static final ClassValue<LazyValues> KINDS = new ClassValue<>() {
@@ -21,12 +23,12 @@ enum LazyValues {
         }
     };
 
-    static LazyValues of(Class<?> type) {
+    public static LazyValues of(Class<?> type) {
         return KINDS.get(type);
     }
 
     /** Returns the value without Hibernate's proxy, or null if Hibernate has not loaded it. */
-    static Object loaded(Object value) {
+    public static Object loaded(Object value) {
         LazyValues kind = of(value.getClass());
         if (kind == HIBERNATE_PROXY) {
             Object initializer = Accessors.call(value, "getHibernateLazyInitializer");

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.json;
 
+import io.nebis.spring.support.Accessors;
+import io.nebis.spring.support.Supertypes;
 import java.lang.reflect.Method;
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -41,8 +43,8 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /** The JDK's value classes and protobuf messages, each with a text form that loses nothing. */
-final class Scalars {
-    record Scalar(Function<Object, String> format, Function<String, ?> parse) { }
+public final class Scalars {
+    public record Scalar(Function<Object, String> format, Function<String, ?> parse) { }
 
     /** Parsing a number takes quadratic time. */
     private static final int MAX_DIGITS = 10_000;
@@ -111,13 +113,13 @@ final class Scalars {
     private Scalars() { }
 
     /** Returns null for any other class. */
-    static Scalar of(Class<?> type) {
+    public static Scalar of(Class<?> type) {
         Scalar known = ALL.get(type);
         return known != null ? known : MESSAGES.get(type).orElse(null);
     }
 
     /** Returns true only if a value of exactly this class never changes, and equal values have the same text. */
-    static boolean isImmutable(Class<?> type) {
+    public static boolean isImmutable(Class<?> type) {
         return IMMUTABLE.contains(type);
     }
 

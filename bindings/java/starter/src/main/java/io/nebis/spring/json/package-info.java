@@ -1,3 +1,3 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Internal. Hashes arguments and stores values. Records contain the name of StoredPage. */
+/** Internal. Writes and reads values as JSON. Records contain the name of StoredPage. */
 package io.nebis.spring.json;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.key;
 
-import io.nebis.spring.json.Accessors;
-import io.nebis.spring.json.Supertypes;
+import io.nebis.spring.support.Accessors;
+import io.nebis.spring.support.Supertypes;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Enumeration;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.key;
 
+import io.nebis.spring.arguments.ArgumentJson;
 import io.nebis.spring.caller.UserIds;
-import io.nebis.spring.json.ArgumentJson;
-import io.nebis.spring.json.Supertypes;
+import io.nebis.spring.support.Supertypes;
 import java.io.IOException;
 import java.lang.reflect.AnnotatedElement;
 import java.util.ArrayList;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.key;
 
-import io.nebis.spring.json.Supertypes;
-import io.nebis.spring.listener.CurrentMessage;
+import io.nebis.spring.listener.delivery.CurrentMessage;
+import io.nebis.spring.support.Supertypes;
 import io.nebis.spring.web.CurrentRequest;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

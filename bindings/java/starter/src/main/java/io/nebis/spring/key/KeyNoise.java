@@ -5,7 +5,7 @@ import com.fasterxml.jackson.core.JsonPointer;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.nebis.spring.json.ArgumentJson;
+import io.nebis.spring.arguments.ArgumentJson;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;

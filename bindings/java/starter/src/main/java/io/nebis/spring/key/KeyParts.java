@@ -2,7 +2,7 @@
 package io.nebis.spring.key;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.nebis.spring.json.ArgumentJson;
+import io.nebis.spring.arguments.ArgumentJson;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.math.BigDecimal;

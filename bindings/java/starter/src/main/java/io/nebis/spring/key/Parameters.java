@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.key;
 
-import io.nebis.spring.json.ArgumentSubstitutes;
-import io.nebis.spring.json.Supertypes;
+import io.nebis.spring.arguments.ArgumentSubstitutes;
+import io.nebis.spring.support.Supertypes;
 import io.nebis.spring.support.SuspendFunctions;
 import java.lang.annotation.Annotation;
 import java.lang.reflect.Method;

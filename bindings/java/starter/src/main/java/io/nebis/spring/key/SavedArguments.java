@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.key;
 
-import io.nebis.spring.json.ArgumentSnapshot;
-import io.nebis.spring.json.ArgumentSubstitutes;
+import io.nebis.spring.arguments.ArgumentSnapshot;
+import io.nebis.spring.arguments.ArgumentSubstitutes;
 import io.nebis.spring.json.FieldJson;
-import io.nebis.spring.json.Supertypes;
+import io.nebis.spring.support.Supertypes;
 import java.io.IOException;
 import java.lang.reflect.Method;
 import java.nio.charset.StandardCharsets;

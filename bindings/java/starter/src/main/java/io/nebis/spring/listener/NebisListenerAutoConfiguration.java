@@ -3,6 +3,10 @@ package io.nebis.spring.listener;
 
 import io.nebis.jni.NativeEngine;
 import io.nebis.spring.boot.NebisEngineAutoConfiguration;
+import io.nebis.spring.listener.delivery.Subscriptions;
+import io.nebis.spring.listener.kafka.KafkaRedelivery;
+import io.nebis.spring.listener.rabbit.RabbitRedelivery;
+import io.nebis.spring.listener.rocketmq.RocketMqRedelivery;
 import org.apache.rocketmq.spring.support.DefaultRocketMQListenerContainer;
 import org.springframework.amqp.rabbit.config.AbstractRabbitListenerContainerFactory;
 import org.springframework.beans.factory.ObjectProvider;

@@ -1,3 +1,3 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Internal. Carries out the engine's decisions about messages. */
+/** Internal. Installs the hooks in the containers of the brokers that the application uses. */
 package io.nebis.spring.listener;

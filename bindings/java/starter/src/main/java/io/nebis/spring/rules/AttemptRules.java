@@ -14,8 +14,6 @@ import static io.nebis.spring.rules.Verdict.UNKNOWN;
 
 import io.nebis.jni.Certainty;
 import io.nebis.jni.Ending;
-import io.nebis.spring.effects.Progress;
-import io.nebis.spring.effects.Writes;
 import io.nebis.spring.rules.Decision.Action;
 import io.nebis.spring.rules.Decision.Reason;
 import io.nebis.spring.rules.Facts.Circumstance;
@@ -23,6 +21,8 @@ import io.nebis.spring.rules.Facts.Contract;
 import io.nebis.spring.rules.Facts.Declaration;
 import io.nebis.spring.rules.Facts.Exit;
 import io.nebis.spring.rules.Facts.TransactionEnd;
+import io.nebis.spring.watch.effects.Progress;
+import io.nebis.spring.watch.effects.Writes;
 import java.util.List;
 import java.util.function.Predicate;
 

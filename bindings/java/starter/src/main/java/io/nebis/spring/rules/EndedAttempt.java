@@ -2,14 +2,14 @@
 package io.nebis.spring.rules;
 
 import io.nebis.jni.Certainty;
-import io.nebis.spring.effects.Progress;
-import io.nebis.spring.effects.Writes;
 import io.nebis.spring.rules.Decision.Action;
 import io.nebis.spring.rules.Facts.Circumstance;
 import io.nebis.spring.rules.Facts.Contract;
 import io.nebis.spring.rules.Facts.Declaration;
 import io.nebis.spring.rules.Facts.Exit;
 import io.nebis.spring.rules.Facts.TransactionEnd;
+import io.nebis.spring.watch.effects.Progress;
+import io.nebis.spring.watch.effects.Writes;
 
 /**
  * The questions that one of the {@link AttemptRules} can ask about an attempt.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.rules;
 
-import io.nebis.spring.effects.Progress;
+import io.nebis.spring.watch.effects.Progress;
 import java.util.EnumSet;
 import java.util.Set;
 

@@ -2,8 +2,8 @@
 package io.nebis.spring.seata;
 
 import io.nebis.spring.NotExecutedException;
-import io.nebis.spring.core.DeclaredMethod;
-import io.nebis.spring.core.IdempotentMethod;
+import io.nebis.spring.declare.DeclaredMethod;
+import io.nebis.spring.declare.IdempotentMethod;
 import java.lang.reflect.AnnotatedElement;
 import java.util.List;
 import org.springframework.core.annotation.MergedAnnotation;

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.seata;
 
-import io.nebis.spring.core.DeclaredMethod;
-import io.nebis.spring.core.IdempotentMethod;
-import io.nebis.spring.core.TransactionPlan;
-import io.nebis.spring.core.TransactionStrategy;
-import io.nebis.spring.effects.GlobalWrites;
+import io.nebis.spring.attempt.TransactionPlan;
+import io.nebis.spring.attempt.TransactionStrategy;
+import io.nebis.spring.declare.DeclaredMethod;
+import io.nebis.spring.declare.IdempotentMethod;
+import io.nebis.spring.watch.effects.GlobalWrites;
 import java.lang.reflect.Method;
 import java.util.List;
 import org.springframework.context.ApplicationContext;

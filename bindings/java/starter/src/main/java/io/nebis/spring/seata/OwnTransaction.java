@@ -3,7 +3,7 @@ package io.nebis.spring.seata;
 
 import io.nebis.jni.Ending;
 import io.nebis.spring.NotExecutedException;
-import io.nebis.spring.core.Execution;
+import io.nebis.spring.attempt.Execution;
 import java.util.function.Predicate;
 import org.aopalliance.intercept.MethodInvocation;
 import org.apache.seata.common.exception.FrameworkException;

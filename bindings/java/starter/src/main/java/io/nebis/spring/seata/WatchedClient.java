@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.seata;
 
-import io.nebis.spring.effects.GlobalWrites;
-import io.nebis.spring.effects.Writes;
+import io.nebis.spring.watch.effects.GlobalWrites;
+import io.nebis.spring.watch.effects.Writes;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Collections;

@@ -2,8 +2,8 @@
 package io.nebis.spring.seata;
 
 import io.nebis.spring.NotExecutedException;
-import io.nebis.spring.effects.GlobalWrites;
 import io.nebis.spring.support.Restoring;
+import io.nebis.spring.watch.effects.GlobalWrites;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.PreparedStatement;

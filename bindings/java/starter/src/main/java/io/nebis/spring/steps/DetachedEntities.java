@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.steps;
 
-import io.nebis.spring.json.ArgumentChanges;
-import io.nebis.spring.json.ArgumentChanges.ChangedField;
+import io.nebis.spring.arguments.ArgumentChanges;
+import io.nebis.spring.arguments.ArgumentChanges.ChangedField;
 import io.nebis.spring.support.Wrappers;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;

@@ -4,8 +4,8 @@ package io.nebis.spring.steps;
 import io.nebis.spring.IdempotentStep;
 import io.nebis.spring.OutcomeUnknownException;
 import io.nebis.spring.StepFault;
-import io.nebis.spring.core.DeclaredMethod;
-import io.nebis.spring.core.IdempotentMethod;
+import io.nebis.spring.declare.DeclaredMethod;
+import io.nebis.spring.declare.IdempotentMethod;
 import io.nebis.spring.json.FieldJson;
 import java.util.concurrent.atomic.AtomicReference;
 

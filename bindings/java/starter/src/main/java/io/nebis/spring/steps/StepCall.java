@@ -8,9 +8,9 @@ import io.nebis.jni.StepReport;
 import io.nebis.spring.IdempotentException;
 import io.nebis.spring.OutcomeUnknownException;
 import io.nebis.spring.StepFault;
-import io.nebis.spring.json.ArgumentChanges;
-import io.nebis.spring.method.ExceptionCodec;
-import io.nebis.spring.core.IdempotentMethod;
+import io.nebis.spring.arguments.ArgumentChanges;
+import io.nebis.spring.declare.IdempotentMethod;
+import io.nebis.spring.value.ExceptionCodec;
 import java.lang.reflect.Field;
 
 /** One call of a step. It tells the request when its method gets something other than what the engine has recorded. */

@@ -2,7 +2,7 @@
 package io.nebis.spring.steps;
 
 import io.nebis.jni.NativeCall;
-import io.nebis.spring.core.IdempotentMethod;
+import io.nebis.spring.declare.IdempotentMethod;
 
 /** A running attempt, as the steps that its method calls see it. */
 public interface StepRequest {

@@ -2,7 +2,7 @@
 package io.nebis.spring.web;
 
 import io.nebis.jni.Request;
-import io.nebis.spring.json.FileDigests;
+import io.nebis.spring.arguments.FileDigests;
 import jakarta.servlet.ReadListener;
 import jakarta.servlet.ServletInputStream;
 import jakarta.servlet.ServletRequestWrapper;

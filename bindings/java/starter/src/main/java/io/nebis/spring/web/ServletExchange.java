@@ -4,7 +4,7 @@ package io.nebis.spring.web;
 import io.nebis.jni.Header;
 import io.nebis.jni.Request;
 import io.nebis.jni.Response;
-import io.nebis.spring.json.Supertypes;
+import io.nebis.spring.support.Supertypes;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;

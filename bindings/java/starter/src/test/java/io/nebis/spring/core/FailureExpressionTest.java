@@ -4,7 +4,8 @@ package io.nebis.spring.core;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.nebis.spring.checks.ExpressionFit;
+import io.nebis.spring.declare.ExpressionFit;
+import io.nebis.spring.declare.FailureExpression;
 import io.nebis.spring.key.ExpressionContext;
 import java.util.HashMap;
 import java.util.List;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.nebis.spring.Idempotent;
+import io.nebis.spring.declare.IdempotentMethod;
 import org.junit.jupiter.api.Test;
 import org.springframework.security.authentication.TestingAuthenticationToken;
 import org.springframework.security.core.context.SecurityContextHolder;
@@ -46,7 +47,7 @@ class SharedKeysTest {
     @Test
     void aSecondClickWaitsForTheFirstResponse() {
         try (var context = Contexts.inMemory(Form.class).run()) {
-            ProtectedMethod save = context.getBean(ProtectedMethods.class).named("save");
+            IdempotentMethod save = context.getBean(ProtectedMethods.class).named("save");
             assertThat(save.operation().setting("duplicate-handler")).isEqualTo("wait");
         }
     }

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.nebis.spring.Idempotent;
 import io.nebis.spring.IdempotentContext;
 import io.nebis.spring.IdempotentKey;
-import io.nebis.spring.checks.StartupChecks;
+import io.nebis.spring.declare.StartupChecks;
 import jakarta.servlet.http.HttpServletRequest;
 import java.lang.reflect.Method;
 import java.net.URL;

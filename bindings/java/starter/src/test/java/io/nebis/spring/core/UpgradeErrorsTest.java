@@ -10,6 +10,7 @@ import cn.dev33.satoken.stp.StpUtil;
 import io.nebis.spring.Idempotent;
 import io.nebis.spring.IdempotentCallerResolver;
 import io.nebis.spring.boot.Applications;
+import io.nebis.spring.declare.Collaborators;
 import java.nio.file.Path;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -124,7 +125,7 @@ class UpgradeErrorsTest {
     @Test
     void aWebFluxServiceWithoutAScopeLearnsWhichOneKeepsItsRecords() {
         SpringApplicationBuilder application = Contexts.inMemory(Pay.class).initializers(context ->
-                context.getBeanFactory().registerSingleton(IdempotentConfiguration.WEBFLUX_FILTER, new Object()));
+                context.getBeanFactory().registerSingleton(Collaborators.WEBFLUX_FILTER, new Object()));
         assertThatThrownBy(application::run).message()
                 .containsSubsequence("cannot see the caller", "scope = \"caller\", which keeps", "scope = \"public\"");
     }

@@ -11,6 +11,7 @@ import io.nebis.spring.NotExecutedException;
 import io.nebis.spring.OutcomeUnknownException;
 import io.nebis.spring.RejectedException;
 import io.nebis.spring.boot.Applications;
+import io.nebis.spring.listener.delivery.Subscriptions;
 import java.io.UncheckedIOException;
 import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.listener;
 
+import io.nebis.spring.listener.kafka.KafkaFields;
+import io.nebis.spring.listener.rabbit.RabbitFields;
+import io.nebis.spring.listener.rocketmq.RocketMqFields;
 import io.nebis.spring.support.PrivateField;
-import io.nebis.spring.support.SpringFields;
+import io.nebis.spring.watch.SpringFields;
 import java.lang.reflect.Field;
 import java.util.ArrayList;
 import java.util.List;

@@ -9,7 +9,7 @@ import io.nebis.jni.NativeEngine;
 import io.nebis.spring.Idempotent;
 import io.nebis.spring.NotExecutedException;
 import io.nebis.spring.boot.Applications;
-import io.nebis.spring.effects.Effects;
+import io.nebis.spring.watch.effects.Effects;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;

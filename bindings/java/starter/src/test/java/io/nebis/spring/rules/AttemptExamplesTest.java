@@ -5,14 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.nebis.jni.Certainty;
 import io.nebis.jni.Ending;
-import io.nebis.spring.effects.Progress;
-import io.nebis.spring.effects.Writes;
 import io.nebis.spring.rules.Decision.Action;
 import io.nebis.spring.rules.Facts.Circumstance;
 import io.nebis.spring.rules.Facts.Contract;
 import io.nebis.spring.rules.Facts.Declaration;
 import io.nebis.spring.rules.Facts.Exit;
 import io.nebis.spring.rules.Facts.TransactionEnd;
+import io.nebis.spring.watch.effects.Progress;
+import io.nebis.spring.watch.effects.Writes;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Collectors;

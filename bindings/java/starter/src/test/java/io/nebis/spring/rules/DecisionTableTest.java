@@ -4,13 +4,13 @@ package io.nebis.spring.rules;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.nebis.jni.Certainty;
-import io.nebis.spring.effects.Progress;
-import io.nebis.spring.effects.Writes;
 import io.nebis.spring.rules.Facts.Circumstance;
 import io.nebis.spring.rules.Facts.Contract;
 import io.nebis.spring.rules.Facts.Declaration;
 import io.nebis.spring.rules.Facts.Exit;
 import io.nebis.spring.rules.Facts.TransactionEnd;
+import io.nebis.spring.watch.effects.Progress;
+import io.nebis.spring.watch.effects.Writes;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

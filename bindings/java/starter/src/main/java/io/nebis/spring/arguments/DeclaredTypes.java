@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.arguments;
+
+import io.nebis.spring.json.DataClass;
+import io.nebis.spring.json.FieldJson;
+import io.nebis.spring.json.Scalars;
+import io.nebis.spring.support.Supertypes;
+import java.lang.reflect.Modifier;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.springframework.core.ResolvableType;
+import org.springframework.core.annotation.MergedAnnotations;
+import org.springframework.core.io.InputStreamSource;
+
+/** Searches a declared type, with its elements and fields, for what a value of it will contain. */
+public final class DeclaredTypes {
+    private static final int MAX_TYPES = 1000;
+
+    private DeclaredTypes() { }
+
+    /** Returns the class of a JPA entity. */
+    public static Optional<Class<?>> findEntity(ResolvableType root) {
+        return find(root, type -> MergedAnnotations.from(type).isPresent("jakarta.persistence.Entity"),
+                type -> true, member -> true);
+    }
+
+    /** Returns a class that may carry data, and that the digest of an {@link ArgumentSnapshot} leaves out. */
+    public static Optional<Class<?>> findUncompared(ResolvableType root, FieldJson json) {
+        return find(root, type -> isUncompared(type, json),
+                type -> Supertypes.isJdk(type) || ArgumentSnapshot.dataClassOfType(type, json) != null,
+                member -> !member.hidden() && !ArgumentSnapshot.isAssociation(member.field())
+                        && !Modifier.isTransient(member.field().getModifiers()));
+    }
+
+    private static boolean isUncompared(Class<?> type, FieldJson json) {
+        if (Supertypes.include(type, ArgumentSubstitutes.STREAMS) || InputStreamSource.class.isAssignableFrom(type)
+                || type.isAnnotationPresent(FunctionalInterface.class)) {
+            return true;
+        }
+        boolean isExact = !Supertypes.isJdk(type) && !Modifier.isAbstract(type.getModifiers()) && !type.isEnum();
+        return isExact && Scalars.of(type) == null && !ArgumentSnapshot.isBean(type)
+                && !Supertypes.include(type, Set.of("java.util.Collection", "java.util.Map", "java.lang.CharSequence"))
+                && ArgumentSubstitutes.substitute(type, FieldJson.JSON) == null
+                && ArgumentSnapshot.dataClassOfType(type, json) == null;
+    }
+
+    private static Optional<Class<?>> find(ResolvableType root, Predicate<Class<?>> wanted, Predicate<Class<?>> opens,
+                                           Predicate<DataClass.Member> follows) {
+        Deque<ResolvableType> open = new ArrayDeque<>(List.of(root));
+        Set<String> seen = new HashSet<>();
+        while (!open.isEmpty() && seen.size() < MAX_TYPES) {
+            ResolvableType type = open.remove();
+            Class<?> raw = type.toClass();
+            if (raw.isPrimitive() || raw == Class.class || !seen.add(type.toString())) {
+                continue;
+            }
+            if (type.isArray()) {
+                open.add(type.getComponentType());
+            } else if (wanted.test(raw)) {
+                return Optional.of(raw);
+            } else if (opens.test(raw)) {
+                open.addAll(Arrays.asList(type.getGenerics()));
+                ArgumentSnapshot.membersOf(raw).stream().filter(follows)
+                        .forEach(member -> open.add(ResolvableType.forField(member.field(), type)));
+            }
+        }
+        return Optional.empty();
+    }
+}

@@ -1,0 +1,8 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.attempt;
+
+import io.nebis.jni.Result;
+import io.nebis.spring.rules.Decision.Action;
+
+/** What a plan must do with its attempt's key, and the result for the engine. */
+public record DecidedEnd(Action action, Result result) { }

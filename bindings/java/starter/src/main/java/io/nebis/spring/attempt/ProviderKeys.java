@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.attempt;
+
+import io.nebis.jni.NativeCall;
+import io.nebis.jni.NativeException;
+import io.nebis.spring.IdempotentException;
+
+/** Gets the key for a provider from the engine, which computes it. */
+public final class ProviderKeys {
+    private ProviderKeys() { }
+
+    public static String of(NativeCall call) {
+        try {
+            return call.providerKey();
+        } catch (NativeException e) {
+            throw e.code().equals("provider-key") ? new IdempotentException("misconfigured", e.getMessage(), 0, null, e)
+                    : e;
+        }
+    }
+}

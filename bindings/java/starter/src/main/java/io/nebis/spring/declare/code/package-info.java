@@ -1,0 +1,3 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Internal. Reads the application's byte code. */
+package io.nebis.spring.declare.code;
