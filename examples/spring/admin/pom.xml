@@ -19,22 +19,22 @@
     </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>
-      <artifactId>spring-boot-starter-web</artifactId>
+      <artifactId>spring-boot-starter-webmvc</artifactId>
     </dependency>
     <dependency>
       <groupId>cn.dev33</groupId>
-      <artifactId>sa-token-spring-boot3-starter</artifactId>
-      <version>1.44.0</version>
+      <artifactId>sa-token-spring-boot4-starter</artifactId>
+      <version>1.46.0</version>
     </dependency>
     <dependency>
       <groupId>com.baomidou</groupId>
-      <artifactId>mybatis-plus-spring-boot3-starter</artifactId>
+      <artifactId>mybatis-plus-spring-boot4-starter</artifactId>
       <version>3.5.19</version>
     </dependency>
     <dependency>
       <groupId>com.baomidou</groupId>
-      <artifactId>dynamic-datasource-spring-boot3-starter</artifactId>
-      <version>4.5.0</version>
+      <artifactId>dynamic-datasource-spring-boot4-starter</artifactId>
+      <version>4.6.0</version>
       <!-- This release would add Oracle's driver and pool. -->
       <exclusions>
         <exclusion><groupId>com.oracle.database.jdbc</groupId><artifactId>*</artifactId></exclusion>

@@ -11,25 +11,6 @@
   <artifactId>nebis-example-rpc</artifactId>
   <name>Example: services with gRPC, Dubbo and TCC</name>
 
-  <dependencyManagement>
-    <dependencies>
-      <dependency>
-        <groupId>io.grpc</groupId>
-        <artifactId>grpc-bom</artifactId>
-        <version>${grpc.version}</version>
-        <type>pom</type>
-        <scope>import</scope>
-      </dependency>
-      <dependency>
-        <groupId>com.google.protobuf</groupId>
-        <artifactId>protobuf-bom</artifactId>
-        <version>${protobuf.version}</version>
-        <type>pom</type>
-        <scope>import</scope>
-      </dependency>
-    </dependencies>
-  </dependencyManagement>
-
   <dependencies>
     <dependency>
       <groupId>io.nebis</groupId>
@@ -38,7 +19,7 @@
     </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>
-      <artifactId>spring-boot-starter-web</artifactId>
+      <artifactId>spring-boot-starter-webmvc</artifactId>
     </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>
@@ -76,15 +57,14 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <groupId>org.springframework.grpc</groupId>
-      <artifactId>spring-grpc-server-spring-boot-starter</artifactId>
-      <version>0.12.0</version>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-starter-grpc-server</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>org.springframework.cloud</groupId>
       <artifactId>spring-cloud-stream-binder-rabbit</artifactId>
-      <version>4.3.1</version>
+      <version>${spring-cloud-modules.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -107,20 +87,20 @@
         <artifactId>protobuf-maven-plugin</artifactId>
         <version>5.1.14</version>
         <configuration>
-          <protoc>${protobuf.version}</protoc>
+          <protoc>${protobuf-java.version}</protoc>
           <ignoreProjectDependencies>true</ignoreProjectDependencies>
           <importDependencies>
             <importDependency>
               <groupId>com.google.protobuf</groupId>
               <artifactId>protobuf-java</artifactId>
-              <version>${protobuf.version}</version>
+              <version>${protobuf-java.version}</version>
             </importDependency>
           </importDependencies>
           <plugins>
             <plugin kind="binary-maven">
               <groupId>io.grpc</groupId>
               <artifactId>protoc-gen-grpc-java</artifactId>
-              <version>${grpc.version}</version>
+              <version>${grpc-java.version}</version>
               <options>@generated=omit</options>
             </plugin>
           </plugins>

@@ -67,7 +67,7 @@ def launch_ledger(stack: contextlib.ExitStack, options: Options, name: str, url:
     port = reserve_port(stack)
     properties = {
         "spring.config.name": "ledger", "server.address": HOST, "server.port": port,
-        "spring.autoconfigure.exclude": "org.springframework.boot.autoconfigure.data.redis.RedisAutoConfiguration",
+        "spring.autoconfigure.exclude": "org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration",
         "spring.datasource.url": f"jdbc:{url}", "spring.datasource.username": "app",
         "spring.datasource.password": "app-secret", "spring.datasource.hikari.maximum-pool-size": pool_size,
     } | ({"nebis.idempotent.enabled": "false"} if connections == "plain" else {

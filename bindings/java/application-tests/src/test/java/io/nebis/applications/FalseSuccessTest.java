@@ -220,7 +220,7 @@ class FalseSuccessTest {
     @BeforeAll
     static void start() {
         app = App.start(List.of(Lines.class, RetryAdvice.class, Orders.class), "nebis.idempotent.effects=database",
-                App.NO_FAILURES, "server.error.include-message=always");
+                App.NO_FAILURES, "spring.web.error.include-message=always");
         app.bean(JdbcTemplate.class).execute("CREATE TABLE false_success_lines (line text)");
     }
 

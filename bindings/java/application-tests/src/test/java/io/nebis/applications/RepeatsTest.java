@@ -195,7 +195,7 @@ class RepeatsTest {
 
     @BeforeAll
     static void start() {
-        app = start(App.EXTERNAL, App.NO_FAILURES, "server.error.include-message=always");
+        app = start(App.EXTERNAL, App.NO_FAILURES, "spring.web.error.include-message=always");
         otherInstance = start(App.EXTERNAL, App.NO_FAILURES);
     }
 

@@ -32,6 +32,7 @@ import org.springframework.web.service.annotation.PostExchange;
 import org.springframework.web.service.invoker.HttpServiceProxyFactory;
 
 /** A client that is no bean is watched, or stops the start. */
+@SuppressWarnings("removal") // RestTemplate, which applications still use
 class SeenClientsTest extends SeenEffectsFixture {
     interface Exchange {
         @PostExchange

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.function.Executable;
 import org.springframework.beans.factory.annotation.Autowired;
-import org.springframework.boot.web.client.RestTemplateBuilder;
+import org.springframework.boot.restclient.RestTemplateBuilder;
 import org.springframework.context.annotation.Bean;
 import org.springframework.http.RequestEntity;
 import org.springframework.http.client.BufferingClientHttpRequestFactory;
@@ -36,6 +36,7 @@ import org.springframework.web.client.RestClient;
 import org.springframework.web.client.RestTemplate;
 
 /** A bank, and a shop that runs both with and without Nebis. */
+@SuppressWarnings("removal") // RestTemplate, which applications still use
 abstract class SeenEffectsFixture {
     static final List<String> CHARGES = new CopyOnWriteArrayList<>();
     static HttpServer bank;

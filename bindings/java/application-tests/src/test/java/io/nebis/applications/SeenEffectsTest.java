@@ -31,6 +31,7 @@ import org.springframework.web.client.RestClient;
 import org.springframework.web.client.RestTemplate;
 
 /** No retry repeats an effect that Nebis has seen, whatever the method declares. */
+@SuppressWarnings("removal") // RestTemplate, which applications still use
 class SeenEffectsTest extends SeenEffectsFixture {
     @ParameterizedTest
     @ValueSource(strings = {"plain", "atomic", "inside", "execute", "marking", "steps"})

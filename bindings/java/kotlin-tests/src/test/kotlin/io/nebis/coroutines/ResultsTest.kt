@@ -23,7 +23,7 @@ class Results {
     fun blocking(id: String): Result<Receipt> = runBlocking { receipt(id) }
 
     @Idempotent(effects = "external", keyExpression = "#id")
-    fun future(id: String): CompletableFuture<Result<Receipt>> = mono { receipt(id) }.toFuture()
+    fun future(id: String): CompletableFuture<Result<Receipt>> = mono { receipt(id) }.toFuture().thenApply { it!! }
 
     @Idempotent(effects = "database", keyExpression = "#id", failureExpression = "none")
     fun booking(id: String): Mono<Result<Receipt>> = mono { receipt(id) }

@@ -2,11 +2,12 @@
 package io.nebis.coroutines
 
 import io.nebis.spring.*
+import kotlin.reflect.typeOf
 import org.assertj.core.api.Assertions.assertThat
 import org.junit.jupiter.api.Test
 import org.springframework.context.annotation.*
 
-/** This file stops compiling if a public name becomes ambiguous, or if Kotlin enforces the API's nullness marks. */
+/** This file stops compiling if a public name becomes ambiguous. */
 class SourceCompatibilityTest {
     @Scope("prototype")
     @Idempotent(effects = Idempotent.Effects.DATABASE, scope = Idempotent.Scope.PUBLIC)
@@ -18,9 +19,10 @@ class SourceCompatibilityTest {
     }
 
     @Test
-    fun nullableValuesKeepTheirPlatformTypes() {
-        val resolver: IdempotentCallerResolver = IdempotentCallerResolver { "ann" }
-        val principal: String = resolver.principal()
-        assertThat(principal).isEqualTo("ann")
+    fun kotlinKnowsWhichValuesMayBeNull() {
+        val resolver = IdempotentCallerResolver { "ann" }
+        assertThat(typeOfValue(resolver.principal())).isEqualTo(typeOf<String?>())
     }
+
+    private inline fun <reified T> typeOfValue(@Suppress("UNUSED_PARAMETER") value: T) = typeOf<T>()
 }

@@ -28,6 +28,7 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
 /** No retry of a Mono repeats an effect that Nebis has seen. */
+@SuppressWarnings("removal") // RestTemplate, which applications still use
 class SeenEffectsTest {
     @RestController
     static class Partner {

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.UnaryOperator;
-import org.springframework.boot.web.client.RestTemplateBuilder;
+import org.springframework.boot.restclient.RestTemplateBuilder;
 import org.springframework.stereotype.Service;
 import org.springframework.web.client.RestClient;
 import org.springframework.web.client.RestTemplate;
@@ -20,6 +20,7 @@ import org.springframework.web.reactive.function.client.WebClient;
 
 /** A bank and a shipper behind one HTTP server. A process that will be killed uses the server of its parent. */
 @Service
+@SuppressWarnings("removal") // RestTemplate, which applications still use
 public class Partners implements AutoCloseable {
     private final List<String> received = new CopyOnWriteArrayList<>();
     private final HttpServer server = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);

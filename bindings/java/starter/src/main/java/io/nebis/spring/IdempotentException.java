@@ -2,7 +2,7 @@
 package io.nebis.spring;
 
 import io.nebis.jni.Response;
-import io.nebis.spring.annotation.Nullable;
+import org.jspecify.annotations.Nullable;
 
 /** Nebis has no value to return for a call. Spring MVC answers with a problem document unless a handler catches it. */
 public class IdempotentException extends RuntimeException {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring;
 
-import io.nebis.spring.annotation.Nullable;
 import java.lang.reflect.Method;
+import org.jspecify.annotations.Nullable;
 
 /** A call of an {@link Idempotent} method, as key generators and response producers see it. */
 public interface IdempotentInvocation {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring;
 
-import io.nebis.spring.annotation.Nullable;
+import org.jspecify.annotations.Nullable;
 
 /** A bean that computes keys for the operations that name it in {@code keyGenerator} or {@code key-generator}. */
 @FunctionalInterface

@@ -2,10 +2,10 @@
 package io.nebis.spring;
 
 import io.nebis.spring.IdempotentOutcomeResolver.Finding;
-import io.nebis.spring.annotation.Nullable;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A bean that lists and settles the requests of this application's protected methods, for a scheduled job or an admin

@@ -2,10 +2,10 @@
 package io.nebis.spring;
 
 import io.nebis.jni.Certainty;
-import io.nebis.spring.annotation.Nullable;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A bean that finds out what became of an attempt whose outcome is unknown, when a retry, recovery or an operator asks.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring;
 
-import io.nebis.spring.annotation.Nullable;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A bean that makes the value for a duplicate under {@code duplicate-handler: return}. The only or primary bean of

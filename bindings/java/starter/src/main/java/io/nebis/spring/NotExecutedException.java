@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring;
 
-import io.nebis.spring.annotation.Nullable;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Throw it from an {@link Idempotent} method that certainly had no effect. The key may run again, within the limits of

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring;
 
-import io.nebis.spring.annotation.Nullable;
+import org.jspecify.annotations.Nullable;
 
 /** Throw it from an {@link Idempotent} method whose effect may have happened. The record becomes UNKNOWN. */
 public class OutcomeUnknownException extends IdempotentException {

@@ -2,7 +2,7 @@
 package io.nebis.spring;
 
 import io.nebis.jni.Response;
-import io.nebis.spring.annotation.Nullable;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A duplicate that cannot be replayed: "in-progress", "outcome-unknown", "duplicate" or "done-not-stored". If a method

@@ -26,6 +26,7 @@ final class RestPostProcessor implements BeanPostProcessor {
     }
 
     @Override
+    @SuppressWarnings("removal") // RestTemplate, which applications still use
     public Object postProcessBeforeInitialization(Object bean, String name) {
         if (bean instanceof RestTemplate template) {
             List<ClientHttpRequestInterceptor> interceptors = new ArrayList<>(template.getInterceptors());

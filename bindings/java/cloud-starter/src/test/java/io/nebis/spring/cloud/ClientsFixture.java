@@ -28,6 +28,7 @@ import org.springframework.web.reactive.function.client.WebClient;
 import reactor.core.publisher.Mono;
 
 /** Runs the bank and the shop, and calls the bank through each kind of client. */
+@SuppressWarnings("removal") // RestTemplate, which applications still use
 abstract class ClientsFixture {
     static Runnable work;
 

@@ -34,6 +34,7 @@ import reactor.core.publisher.Mono;
 @EnableAutoConfiguration
 @EnableFeignClients(clients = Shop.BankClient.class)
 @Import({Shop.Orders.class, Shop.Checkouts.class, Shop.Charges.class})
+@SuppressWarnings("removal") // RestTemplate, which applications still use
 class Shop {
     /** If it is set, each client's interceptor copies it to every call. */
     static volatile String relayedKey;

@@ -27,6 +27,7 @@ final class RestProbe implements BeanPostProcessor {
 
     /** A client may get the interceptor from its builder and again as a bean. Only the outer one reports points. */
     @Override
+    @SuppressWarnings("removal") // RestTemplate, which applications still use
     public Object postProcessAfterInitialization(Object bean, String name) {
         String type = bean.getClass().getSimpleName();
         if (bean instanceof RestTemplate template) {

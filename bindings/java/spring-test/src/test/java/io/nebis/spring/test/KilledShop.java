@@ -15,6 +15,7 @@ import org.springframework.web.client.RestTemplate;
 
 /** A process in which one request waits at each point, with its transaction and its lease, until a real kill. */
 @AutoConfigureCrashTest(calls = Mailer.class)
+@SuppressWarnings("removal") // RestTemplate, which applications still use
 class KilledShop {
     static final String READY = "all requests wait";
 

@@ -28,6 +28,7 @@ import org.springframework.web.client.RestTemplate;
 /** Where an effect's mark might wait for a connection forever, a method promises none. */
 @Tag("crashes")
 @ExtendWith(OutputCaptureExtension.class)
+@SuppressWarnings("removal") // RestTemplate, which applications still use
 class SecondConnectionTest {
     /** Nebis knows no way to open connections beside this pool. */
     public static final class UnknownPool extends AbstractDataSource {

@@ -61,6 +61,7 @@ final class RestWatcher implements BeanPostProcessor {
     }
 
     /** Changes a client or a builder in place, unless it is watched. Returns false for any other object. */
+    @SuppressWarnings("removal") // RestTemplate, which applications still use
     static boolean watch(Object object) {
         if (object instanceof RestTemplate template && !Mocks.isMock(object)) {
             if (SpringFields.TEMPLATE_FACTORY.get(template) instanceof ClientHttpRequestFactory own

@@ -157,6 +157,7 @@ public final class ExpressionKey implements KeySource {
         }
     }
 
+    @SuppressWarnings("deprecation") // Spring 6 lacks the successor of this constructor
     private void addOperand(SpelNode node) {
         operands.add(node instanceof StringLiteral literal
                 ? new LiteralExpression((String) literal.getLiteralValue().getValue())

@@ -140,8 +140,6 @@ public final class ControllerAdapter implements HandlerAdapter, Ordered {
     }
 
     /** Spring 6 requires this method. */
-    @Override
-    @SuppressWarnings("deprecation")
     public long getLastModified(HttpServletRequest request, Object handler) {
         return -1;
     }

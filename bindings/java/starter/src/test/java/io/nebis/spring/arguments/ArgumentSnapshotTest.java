@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.springframework.http.HttpEntity;
 import org.springframework.web.client.RestTemplate;
 
+@SuppressWarnings("removal") // RestTemplate, which applications still use
 class ArgumentSnapshotTest {
     private final FieldJson json = new FieldJson();
 

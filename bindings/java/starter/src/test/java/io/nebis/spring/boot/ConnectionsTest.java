@@ -21,10 +21,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
-import org.springframework.boot.autoconfigure.data.redis.RedisConnectionDetails;
-import org.springframework.boot.autoconfigure.jdbc.JdbcConnectionDetails;
-import org.springframework.boot.autoconfigure.sql.init.SqlInitializationAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.boot.data.redis.autoconfigure.DataRedisConnectionDetails;
+import org.springframework.boot.jdbc.autoconfigure.DataSourceInitializationAutoConfiguration;
+import org.springframework.boot.jdbc.autoconfigure.JdbcConnectionDetails;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 import org.springframework.jdbc.datasource.lookup.IsolationLevelDataSourceRouter;
@@ -33,7 +33,7 @@ import org.springframework.mock.env.MockEnvironment;
 class ConnectionsTest {
     private static final String QUICK = "nebis.idempotent.limits.start-timeout-millis=100";
 
-    @ImportAutoConfiguration(SqlInitializationAutoConfiguration.class)
+    @ImportAutoConfiguration(DataSourceInitializationAutoConfiguration.class)
     static class SqlScripts { }
 
     private static String postgres() {
@@ -74,12 +74,12 @@ class ConnectionsTest {
     void usesConnectionDetailsBeans() {
         record Jdbc(String getJdbcUrl, String getUsername, String getPassword) implements JdbcConnectionDetails { }
         record Redis(String getUsername, String getPassword, Standalone getStandalone)
-                implements RedisConnectionDetails { }
+                implements DataRedisConnectionDetails { }
         Applications.assertSharesRecords(() -> with("jdbc", new Jdbc(postgres(), "app", "app-secret"))
                 .properties(Applications.CREATE_SCHEMA, "spring.datasource.url=jdbc:h2:mem:unused"));
         String[] address = Applications.server("REDIS").split(":");
         Applications.assertUsesRedisLocks(with("redis", new Redis("nebis-lock", "lock-secret",
-                RedisConnectionDetails.Standalone.of(address[0], Integer.parseInt(address[1]), 2))));
+                DataRedisConnectionDetails.Standalone.of(address[0], Integer.parseInt(address[1]), 2))));
     }
 
     @Test

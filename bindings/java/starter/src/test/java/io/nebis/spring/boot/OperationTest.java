@@ -25,8 +25,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.beans.factory.DisposableBean;
-import org.springframework.boot.actuate.health.HealthIndicator;
-import org.springframework.boot.actuate.health.Status;
+import org.springframework.boot.health.contributor.HealthIndicator;
+import org.springframework.boot.health.contributor.Status;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -97,7 +97,7 @@ class OperationTest {
             Applications.Payments payments = context.getBean(Applications.Payments.class);
             Callable<Status> afterARequest = () -> {
                 catchThrowable(() -> payments.pay(UUID.randomUUID().toString()));
-                return health.getHealth(true).getStatus();
+                return health.health(true).getStatus();
             };
             assertThat(health.health().getStatus()).isEqualTo(Status.UP);
             admin.execute("ALTER DATABASE " + name + " ALLOW_CONNECTIONS false");

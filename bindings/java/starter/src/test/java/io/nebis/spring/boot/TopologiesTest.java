@@ -9,8 +9,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
-import org.springframework.boot.autoconfigure.data.redis.RedisAutoConfiguration;
 import org.springframework.boot.autoconfigure.ssl.SslAutoConfiguration;
+import org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration;
 
 @Tag("long")
 @Tag("topologies")
@@ -18,7 +18,7 @@ class TopologiesTest {
     @ImportAutoConfiguration(SslAutoConfiguration.class)
     static class Bundles { }
 
-    @ImportAutoConfiguration(RedisAutoConfiguration.class)
+    @ImportAutoConfiguration(DataRedisAutoConfiguration.class)
     static class Clients { }
 
     private static String nodes(String group) {

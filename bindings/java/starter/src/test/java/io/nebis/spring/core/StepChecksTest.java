@@ -18,6 +18,7 @@ import org.springframework.scheduling.annotation.EnableAsync;
 import org.springframework.web.client.RestTemplate;
 
 /** Steps that stop the start. */
+@SuppressWarnings("removal") // RestTemplate, which applications still use
 class StepChecksTest {
     static class Bank {
         @IdempotentStep("charge")

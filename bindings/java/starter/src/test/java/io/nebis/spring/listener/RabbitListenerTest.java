@@ -349,7 +349,7 @@ class RabbitListenerTest extends AnnotatedBrokerCases {
         Message message = MessageBuilder.withBody(new byte[] {'a'}).setContentType("text/plain").setMessageId("1")
                 .build();
         batches.addToBatch("", destination, message);
-        Message batch = batches.addToBatch("", destination, message).getMessage();
+        Message batch = batches.addToBatch("", destination, message).message();
         try (var context = start(plainApplication())) {
             context.getBean(RabbitTemplate.class).send(destination, batch);
             context.getBean(RabbitTemplate.class).send(destination, batch);

@@ -15,7 +15,7 @@ import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
-import org.springframework.boot.autoconfigure.data.redis.RedisAutoConfiguration;
+import org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration;
 import org.springframework.data.redis.connection.stream.MapRecord;
 import org.springframework.data.redis.connection.stream.StreamOffset;
 import org.springframework.data.redis.core.StringRedisTemplate;
@@ -25,7 +25,7 @@ import org.springframework.data.redis.stream.StreamMessageListenerContainer.Stre
 
 /** A listener interface whose container Nebis does not know, on a real Redis. */
 class RedisStreamListenerTest {
-    @ImportAutoConfiguration({RedisAutoConfiguration.class, NebisListenerAutoConfiguration.class})
+    @ImportAutoConfiguration({DataRedisAutoConfiguration.class, NebisListenerAutoConfiguration.class})
     static class Redis { }
 
     static class Keyless implements StreamListener<String, MapRecord<String, String, String>> {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.example.chain;
 
+import feign.DefaultRetryer;
 import feign.Retryer;
 import io.nebis.spring.Idempotent;
 import io.nebis.spring.Idempotent.Effects;
@@ -61,7 +62,7 @@ public class Shop {
 
     @Bean
     static Retryer retryer() {
-        return new Retryer.Default(100, 1000, 180);
+        return new DefaultRetryer(100, 1000, 180);
     }
 
     @PostMapping("/checkout")

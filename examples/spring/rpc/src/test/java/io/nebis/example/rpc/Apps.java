@@ -37,7 +37,7 @@ final class Apps {
     /** 127.0.0.1 as one number. Dubbo replaces the usual spelling with the machine's address. */
     static final String LOOPBACK = "2130706433";
     static final String GRPC_SPRING = "net.devh";
-    static final String SPRING_GRPC = "org.springframework.grpc";
+    static final String SPRING_GRPC = "org.springframework.boot.grpc";
     static final String DUBBO = "org.apache.dubbo";
     static final String SEATA = "org.apache.seata";
     static final String CLOUD = "org.springframework.cloud";

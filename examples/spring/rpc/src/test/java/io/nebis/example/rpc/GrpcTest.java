@@ -111,7 +111,7 @@ class GrpcTest {
         Server(String framework, Class<?>... beans) {
             int port = Apps.freePort();
             app = Apps.start(List.of(framework), List.of(beans), "grpc.server.port=" + port,
-                    "spring.grpc.server.address=127.0.0.1:" + port);
+                    "spring.grpc.server.address=127.0.0.1", "spring.grpc.server.port=" + port);
             channel = Grpc.newChannelBuilder("127.0.0.1:" + port, InsecureChannelCredentials.create()).build();
         }
 

@@ -4,8 +4,6 @@ package io.nebis.example.rpc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.grpc.CallOptions;
@@ -32,6 +30,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /** Runs the cases for callers over gRPC and Dubbo. A small HTTP server turns each of their requests into a call. */
 @Tag("rpc")
@@ -96,7 +96,7 @@ class SendersTest {
         exchange.getRequestHeaders().forEach((name, values) -> headers.put(name.toLowerCase(Locale.ROOT),
                 values.get(0)));
         headers.keySet().removeAll(OF_HTTP);
-        Note note = Note.newBuilder().setOrder(body.get("order").asText()).setText(body.get("note").asText()).build();
+        Note note = Note.newBuilder().setOrder(body.get("order").asString()).setText(body.get("note").asString()).build();
         Outcome outcome = overGrpc ? callGrpc(route, note, headers) : callDubbo(route, note, headers);
         if (outcome.replayed()) {
             exchange.getResponseHeaders().set("Idempotency-Replayed", "true");

@@ -52,6 +52,7 @@ final class JedisConnector implements Connector {
                 : new Configured(user, password, config(factory.getClientConfiguration(), user, password))).config();
     }
 
+    @SuppressWarnings("deprecation") // the Jedis and Spring Data of Boot 3 lack the successors
     private static JedisClientConfig config(JedisClientConfiguration client, String user, RedisPassword password) {
         DefaultJedisClientConfig.Builder config = DefaultJedisClientConfig.builder().ssl(client.isUseSsl())
                 .user(StringUtils.hasText(user) ? user : null);

@@ -300,6 +300,7 @@ public final class RabbitRedelivery extends ContainerSetup implements BeanPostPr
     }
 
     /** Any other exception type would restart the consumer. It is logged every second, so it has no stack trace. */
+    @SuppressWarnings("removal") // Spring AMQP 3 lacks the successor of this exception
     private static ListenerExecutionFailedException requeue(Throwable failure, List<Message> messages) {
         var reason = new ImmediateRequeueAmqpException(NestedExceptionUtils.getMostSpecificCause(failure).getMessage());
         var requeue = new ListenerExecutionFailedException("Nebis requeues a message that has no outcome yet", reason,

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.example.shop.points;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import org.springframework.amqp.core.Queue;
-import org.springframework.amqp.support.converter.Jackson2JsonMessageConverter;
+import org.springframework.amqp.support.converter.JacksonJsonMessageConverter;
 import org.springframework.amqp.support.converter.MessageConverter;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import tools.jackson.databind.json.JsonMapper;
 
 @Configuration
 class RabbitConfig {
@@ -16,7 +16,7 @@ class RabbitConfig {
     }
 
     @Bean
-    MessageConverter messageConverter(ObjectMapper json) {
-        return new Jackson2JsonMessageConverter(json);
+    MessageConverter messageConverter(JsonMapper json) {
+        return new JacksonJsonMessageConverter(json);
     }
 }
