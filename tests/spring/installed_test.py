@@ -27,8 +27,8 @@ from packages.starter import share_downloads
 ROOT = Path(__file__).resolve().parents[2]
 LIBRARY = Path(sys.argv.pop(1)).resolve()
 NEBIS = Path(sys.argv.pop(1)).resolve()
-BOOT_3 = re.search(r"<version>(.+)</version>", (ROOT / "bindings/java/pom.xml").read_text())[1]
-BOOT_4 = "4.2.1"
+BOOT_3 = "3.5.16"
+BOOT_4 = re.search(r"<version>(.+)</version>", (ROOT / "bindings/java/pom.xml").read_text())[1]
 OLDEST_BOOT = "3.4.4"  # the first that reads the class files of Java 25
 OLDEST_ROCKETMQ, NEWEST_ROCKETMQ = "2.2.3", "2.3.6"
 # CI runs one version of each major release, and `make test-long` also the oldest ones.

@@ -103,10 +103,5 @@
       <artifactId>spring-boot-restclient</artifactId>
       <scope>test</scope>
     </dependency>
-    <dependency>
-      <groupId>org.springframework.boot</groupId>
-      <artifactId>spring-boot-security</artifactId>
-      <scope>test</scope>
-    </dependency>
   </dependencies>
 </project>

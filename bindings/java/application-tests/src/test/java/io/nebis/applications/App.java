@@ -14,9 +14,6 @@ import java.util.concurrent.CompletableFuture;
 import org.springframework.boot.Banner;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
-import org.springframework.boot.security.autoconfigure.SecurityAutoConfiguration;
-import org.springframework.boot.security.autoconfigure.UserDetailsServiceAutoConfiguration;
-import org.springframework.boot.security.autoconfigure.web.servlet.SecurityFilterAutoConfiguration;
 import org.springframework.context.ConfigurableApplicationContext;
 
 /** A running web application, and a client for it. */
@@ -56,9 +53,6 @@ record App(ConfigurableApplicationContext context) implements AutoCloseable {
         return new SpringApplicationBuilder(application).bannerMode(Banner.Mode.OFF).registerShutdownHook(false)
                 .properties("server.port=0", "server.address=127.0.0.1", "logging.level.root=warn",
                         "sa-token.is-print=false", "mybatis-plus.global-config.banner=false",
-                        "spring.autoconfigure.exclude=" + SecurityAutoConfiguration.class.getName() + ","
-                                + UserDetailsServiceAutoConfiguration.class.getName() + ","
-                                + SecurityFilterAutoConfiguration.class.getName(),
                         "nebis.idempotent.lock-expire-millis=60s", "nebis.idempotent.budget-millis=20s");
     }
 

@@ -25,6 +25,7 @@ final class FieldCheck {
                 SpringFields.class)) {
             for (Field constant : fields.getDeclaredFields()) {
                 if (constant.getType() == PrivateField.class) {
+                    constant.setAccessible(true);
                     ((PrivateField) constant.get(null)).get(null);
                     found.add(fields.getSimpleName() + "." + constant.getName());
                 }
