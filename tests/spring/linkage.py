@@ -19,6 +19,9 @@ MEMBER_TAGS = (9, 10, 11)
 ONE_INDEX_TAGS = (CLASS, 8, 16, 19, 20)
 # The JDK's classes are not read. Object has only these methods, and any other may have any.
 OBJECT_METHODS = {"equals", "hashCode", "toString", "getClass"}
+# The versions that an application on Spring Boot 3 would choose, by a pattern for the artifact.
+UNMANAGED_BY_BOOT_3 = {"jspecify": "1.0.0", "protobuf-java": "4.37.1", "grpc-(?:api|stub)": "1.86.0",
+                       "spring-grpc-core": "0.12.0", r"tools.jackson.core</groupId>\s*<artifactId>[\w-]+": "3.1.10"}
 
 
 class ClassFile(NamedTuple):
@@ -69,6 +72,11 @@ def libraries(boot_version: str, folder: Path, rocketmq_version: str) -> list[st
     """Returns the jars of the starter's dependencies, in the versions that this Boot selects. It has no RocketMQ."""
     declared = re.findall(r"<dependency>.*?</dependency>", (ROOT / "bindings/java/starter/pom.xml").read_text(), re.S)
     dependencies = "".join(one for one in declared if "<scope>test</scope>" not in one)
+    if boot_version.startswith("3."):
+        dependencies = re.sub(r"(?s)<dependency>(?:(?!</dependency>).)*spring-boot-sql.*?</dependency>", "",
+                              dependencies)
+        for artifact, version in UNMANAGED_BY_BOOT_3.items():
+            dependencies = re.sub(rf"({artifact}</artifactId>)", rf"\1<version>{version}</version>", dependencies)
     properties = dict(re.findall(r"<([\w.-]+\.version)>([^<]+)<", (ROOT / "bindings/java/pom.xml").read_text()))
     dependencies = re.sub(r"\$\{([^}]+)}", lambda name: properties.get(name[1], name[0]), dependencies)
     dependencies = re.sub(r"(rocketmq-spring-boot</artifactId>\s*<version>)[^<]+", rf"\g<1>{rocketmq_version}",

@@ -64,7 +64,7 @@ class HttpReplayTest {
     private static final AtomicInteger REQUESTS = new AtomicInteger();
     private static App app;
 
-    record Line(String sku, long sentAt, long timestamp) { }
+    record Line(String sku, Long sentAt, Long timestamp) { }
 
     record Payment(String id, long timestamp, List<Line> lines) { }
 

@@ -96,7 +96,8 @@ class SendersTest {
         exchange.getRequestHeaders().forEach((name, values) -> headers.put(name.toLowerCase(Locale.ROOT),
                 values.get(0)));
         headers.keySet().removeAll(OF_HTTP);
-        Note note = Note.newBuilder().setOrder(body.get("order").asString()).setText(body.get("note").asString()).build();
+        Note note = Note.newBuilder().setOrder(body.get("order").asString())
+                .setText(body.get("note").asString()).build();
         Outcome outcome = overGrpc ? callGrpc(route, note, headers) : callDubbo(route, note, headers);
         if (outcome.replayed()) {
             exchange.getResponseHeaders().set("Idempotency-Replayed", "true");
