@@ -106,7 +106,7 @@ class RabbitListenerTest extends AnnotatedBrokerCases {
         return Applications.builder(listener, Rabbit.class).properties("spring.rabbitmq.addresses=" + address,
                 "spring.rabbitmq.listener.simple.default-requeue-rejected=false",
                 "spring.rabbitmq.listener.simple.retry.enabled=true",
-                "spring.rabbitmq.listener.simple.retry.max-attempts=1");
+                "spring.rabbitmq.listener.simple.retry.max-retries=0");
     }
 
     @Override
