@@ -37,8 +37,8 @@
     </dependency>
     <dependency>
       <groupId>org.apache.seata</groupId>
-      <artifactId>seata-spring-boot-starter</artifactId>
-      <version>2.5.0</version>
+      <artifactId>seata-all</artifactId>
+      <version>2.7.0</version>
     </dependency>
     <dependency>
       <groupId>org.mariadb.jdbc</groupId>

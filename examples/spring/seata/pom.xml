@@ -1,15 +1,23 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
+  <!-- Seata's starter does not run on Spring Boot 4.2. -->
   <parent>
-    <groupId>io.nebis</groupId>
-    <artifactId>nebis-parent</artifactId>
-    <version>0.9.0</version>
-    <relativePath>../../../bindings/java</relativePath>
+    <groupId>org.springframework.boot</groupId>
+    <artifactId>spring-boot-starter-parent</artifactId>
+    <version>3.5.16</version>
+    <relativePath/>
   </parent>
 
+  <groupId>io.nebis</groupId>
   <artifactId>nebis-example-checkout</artifactId>
+  <version>0.9.0</version>
   <name>Example: a checkout with Seata</name>
+
+  <properties>
+    <java.version>25</java.version>
+    <skipTests>true</skipTests>
+  </properties>
 
   <dependencies>
     <dependency>
@@ -19,7 +27,7 @@
     </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>
-      <artifactId>spring-boot-starter-webmvc</artifactId>
+      <artifactId>spring-boot-starter-web</artifactId>
     </dependency>
     <dependency>
       <groupId>org.apache.seata</groupId>
@@ -34,10 +42,6 @@
       <groupId>org.mariadb.jdbc</groupId>
       <artifactId>mariadb-java-client</artifactId>
       <scope>runtime</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.springframework.boot</groupId>
-      <artifactId>spring-boot-restclient</artifactId>
     </dependency>
   </dependencies>
 

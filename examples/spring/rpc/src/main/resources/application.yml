@@ -24,9 +24,6 @@ dubbo:
     name: dubbo
     host: "2130706433"    # 127.0.0.1 as one number; with the usual spelling, Dubbo listens on all addresses
 
-seata:
-  enabled: false
-
 nebis:
   idempotent:
     failure-expression: none

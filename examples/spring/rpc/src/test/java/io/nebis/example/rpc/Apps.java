@@ -39,7 +39,6 @@ final class Apps {
     static final String GRPC_SPRING = "net.devh";
     static final String SPRING_GRPC = "org.springframework.boot.grpc";
     static final String DUBBO = "org.apache.dubbo";
-    static final String SEATA = "org.apache.seata";
     static final String CLOUD = "org.springframework.cloud";
 
     @EnableAutoConfiguration
@@ -53,7 +52,7 @@ final class Apps {
     private Apps() { }
 
     static ConfigurableApplicationContext start(List<String> frameworks, List<Class<?>> beans, String... settings) {
-        List<String> unused = Stream.of(GRPC_SPRING, SPRING_GRPC, DUBBO, SEATA, CLOUD)
+        List<String> unused = Stream.of(GRPC_SPRING, SPRING_GRPC, DUBBO, CLOUD)
                 .filter(one -> !frameworks.contains(one)).toList();
         String excluded = ImportCandidates.load(AutoConfiguration.class, null).getCandidates().stream()
                 .filter(name -> unused.stream().anyMatch(name::startsWith)).collect(Collectors.joining(","));

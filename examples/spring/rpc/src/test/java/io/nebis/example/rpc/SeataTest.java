@@ -17,10 +17,14 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import javax.sql.DataSource;
 import org.apache.dubbo.config.annotation.DubboService;
 import org.apache.dubbo.rpc.model.FrameworkModel;
 import org.apache.seata.core.context.RootContext;
+import org.apache.seata.rm.fence.SpringFenceConfig;
+import org.apache.seata.spring.annotation.GlobalTransactionScanner;
 import org.apache.seata.spring.annotation.GlobalTransactional;
+import org.apache.seata.spring.annotation.datasource.SeataAutoDataSourceProxyCreator;
 import org.apache.seata.tm.api.GlobalTransaction;
 import org.apache.seata.tm.api.GlobalTransactionContext;
 import org.junit.jupiter.api.AfterAll;
@@ -35,6 +39,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Primary;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.util.Assert;
 
 /** Dubbo's retries inside global transactions, on a real coordinator. */
@@ -64,6 +69,21 @@ class SeataTest {
 
     static class Beans {
         @Bean
+        static GlobalTransactionScanner scanner() {
+            return new GlobalTransactionScanner("rpc", "default_tx_group");
+        }
+
+        @Bean
+        static SeataAutoDataSourceProxyCreator automaticProxies() {
+            return new SeataAutoDataSourceProxyCreator(false, new String[0], "AT");
+        }
+
+        @Bean
+        SpringFenceConfig fence(DataSource database, PlatformTransactionManager transactions) {
+            return new SpringFenceConfig(database, transactions);
+        }
+
+        @Bean
         @Primary
         Ledger slowLedger(JdbcTemplate jdbc) {
             return new SlowLedger(jdbc);
@@ -87,10 +107,13 @@ class SeataTest {
         // Seata's client needs its table at once.
         Apps.start(List.of(), List.of(), "spring.sql.init.schema-locations=classpath:at-mode.sql").close();
         int port = Apps.freePort();
-        app = Apps.start(List.of(Apps.DUBBO, Apps.SEATA), List.of(Exported.class, Beans.class, InAtMode.class,
-                ReservationAction.class, ReservationService.class), "dubbo.protocol.port=" + port, "seata.enabled=true",
-                "seata.application-id=rpc", "seata.service.vgroup-mapping.default_tx_group=default",
-                "seata.service.grouplist.default=" + System.getenv("NEBIS_TEST_SEATA"));
+        System.setProperty("config.type", "file");
+        System.setProperty("config.file.name", "file.conf");
+        System.setProperty("registry.type", "file");
+        System.setProperty("service.vgroupMapping.default_tx_group", "default");
+        System.setProperty("service.default.grouplist", System.getenv("NEBIS_TEST_SEATA"));
+        app = Apps.start(List.of(Apps.DUBBO), List.of(Exported.class, Beans.class, InAtMode.class,
+                ReservationAction.class, ReservationService.class), "dubbo.protocol.port=" + port);
         String url = "dubbo://" + Apps.LOOPBACK + ":" + port;
         reservations = Apps.consumer(CONSUMERS, ReservationApi.class, url, Duration.ofMillis(500), 100);
         stock = Apps.consumer(CONSUMERS, StockApi.class, url, Duration.ofMillis(500), 100);

@@ -72,7 +72,8 @@ class CheckoutCrashTest {
         closed = Set.of(closedPartners);
         jdbc.execute("CREATE TABLE IF NOT EXISTS effects (id CHAR(36), step VARCHAR(16), order_id VARCHAR(64))");
         return crashTest.of(key -> web.perform(post(path).header("Idempotency-Key", key)
-                .contentType("application/json").content("{\"order\":\"" + key + "\"}"))).forbidOperator();
+                .contentType("application/json").content("{\"order\":\"" + key + "\",\"cents\":990}")))
+                .forbidOperator();
     }
 
     private long count(String step) {
