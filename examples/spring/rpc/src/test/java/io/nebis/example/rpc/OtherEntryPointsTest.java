@@ -30,6 +30,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.amqp.core.AmqpAdmin;
 import org.springframework.amqp.rabbit.core.RabbitTemplate;
+import org.springframework.amqp.support.converter.SimpleMessageConverter;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
@@ -197,6 +198,7 @@ class OtherEntryPointsTest {
                 "spring.cloud.stream.bindings.charges-in-0.consumer.back-off-initial-interval=1",
                 "spring.cloud.stream.rabbit.bindings.charges-in-0.consumer.auto-bind-dlq=true")) {
             RabbitTemplate rabbit = app.getBean(RabbitTemplate.class);
+            rabbit.setMessageConverter(new SimpleMessageConverter());
             rabbit.convertAndSend("charges-in-0", "", order);
             assertThat(rabbit.receive("charges-in-0.bank.dlq", Apps.PATIENCE.toMillis()).getBody()).asString()
                     .isEqualTo(order);

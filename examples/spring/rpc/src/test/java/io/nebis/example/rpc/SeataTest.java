@@ -35,9 +35,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.boot.autoconfigure.AutoConfigureOrder;
+import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Primary;
+import org.springframework.core.Ordered;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.util.Assert;
@@ -67,7 +70,9 @@ class SeataTest {
         }
     }
 
-    static class Beans {
+    /** These come after the beans of Nebis, like those of Seata's starter, which does not run on Spring Boot 4.2. */
+    @AutoConfigureOrder(Ordered.LOWEST_PRECEDENCE)
+    static class SeataClient {
         @Bean
         static GlobalTransactionScanner scanner() {
             return new GlobalTransactionScanner("rpc", "default_tx_group");
@@ -82,7 +87,10 @@ class SeataTest {
         SpringFenceConfig fence(DataSource database, PlatformTransactionManager transactions) {
             return new SpringFenceConfig(database, transactions);
         }
+    }
 
+    @ImportAutoConfiguration(SeataClient.class)
+    static class Beans {
         @Bean
         @Primary
         Ledger slowLedger(JdbcTemplate jdbc) {

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.net.Socket;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import javax.security.auth.login.LoginException;
 import org.springframework.data.redis.connection.RedisConfiguration.WithAuthentication;
@@ -13,6 +14,7 @@ import org.springframework.data.redis.connection.RedisPassword;
 import org.springframework.data.redis.connection.RedisSentinelConfiguration;
 import org.springframework.data.redis.connection.jedis.JedisClientConfiguration;
 import org.springframework.data.redis.connection.jedis.JedisConnectionFactory;
+import org.springframework.util.ReflectionUtils;
 import org.springframework.util.StringUtils;
 import redis.clients.jedis.Connection;
 import redis.clients.jedis.DefaultJedisClientConfig;
@@ -61,6 +63,9 @@ final class JedisConnector implements Connector {
         client.getSslParameters().ifPresent(config::sslParameters);
         client.getHostnameVerifier().ifPresent(config::hostnameVerifier);
         client.getCustomizer().ifPresent(customizer -> customizer.customize(config));
+        // The engine reads RESP2. Without this method, which older releases lack, Jedis 8 would ask for RESP3.
+        Optional.ofNullable(ReflectionUtils.findMethod(config.getClass(), "serverDefaultProtocol"))
+                .ifPresent(method -> ReflectionUtils.invokeMethod(method, config));
         return config.protocol(null).database(0).timeoutMillis(TIMEOUT_MILLIS).build();
     }
 
