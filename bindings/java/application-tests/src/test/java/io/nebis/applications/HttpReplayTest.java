@@ -66,7 +66,7 @@ class HttpReplayTest {
 
     record Line(String sku, Long sentAt, Long timestamp) { }
 
-    record Payment(String id, long timestamp, List<Line> lines) { }
+    record Payment(String id, Long timestamp, List<Line> lines) { }
 
     record Price(@JsonSerialize(converter = Yuan.class) Long cents) { }
 
