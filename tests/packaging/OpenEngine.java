@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import io.nebis.jni.NativeEngine;
+import io.nebis.engine.NativeEngine;
 import java.util.List;
 
 /** Opens an engine with the jar's own native library and the settings that are the arguments, and prints its health. */

@@ -11,7 +11,7 @@ final class ClassLoaders {
 
     private static AutoCloseable deploy(String jar) throws Exception {
         URL[] path = {new File(jar).toURI().toURL()};
-        return (AutoCloseable) new URLClassLoader(path).loadClass("io.nebis.jni.NativeEngine")
+        return (AutoCloseable) new URLClassLoader(path).loadClass("io.nebis.engine.NativeEngine")
                 .getMethod("open", String.class, String.class, List.class, int.class)
                 .invoke(null, null, null, List.of("datasources.primary.driver=memory"), 0);
     }

@@ -10,7 +10,7 @@ from xml.etree import ElementTree
 from .contents import Component, cyclonedx, in_bundle, in_portable
 
 JAVA = Path(__file__).resolve().parents[2] / "bindings/java"
-# Where io.nebis.jni.BundledLibrary looks.
+# Where io.nebis.engine.library.BundledLibrary looks.
 FULL = f"io/nebis/native/linux-{os.uname().machine}"
 PORTABLE = "io/nebis/native/portable"
 LICENCES = "META-INF/nebis/licenses"

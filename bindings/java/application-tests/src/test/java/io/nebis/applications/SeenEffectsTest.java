@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
-import io.nebis.jni.NativeAdmin;
-import io.nebis.jni.NativeEngine;
+import io.nebis.engine.NativeAdmin;
+import io.nebis.engine.NativeEngine;
 import io.nebis.spring.IdempotentCalls;
 import io.nebis.spring.IdempotentContext;
 import io.nebis.spring.IdempotentOperator;

@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.nebis.engine.NativeEngine;
 import io.nebis.example.admin.R;
-import io.nebis.jni.NativeEngine;
 import io.nebis.spring.Idempotent;
 import io.nebis.spring.IdempotentContext;
 import jakarta.servlet.http.HttpServletResponse;

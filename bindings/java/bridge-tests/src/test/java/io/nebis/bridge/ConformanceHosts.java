@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.bridge;
 
-import io.nebis.jni.Host;
+import io.nebis.engine.Host;
 import io.nebis.spring.connection.Connectors;
 import io.nebis.spring.connection.host.JdbcHost;
 import java.sql.SQLException;

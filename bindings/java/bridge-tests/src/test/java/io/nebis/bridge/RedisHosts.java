@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.bridge;
 
-import io.nebis.jni.Host;
+import io.nebis.engine.Host;
 import io.nebis.spring.connection.redis.ClientFactory;
 import java.util.Set;
 import org.springframework.data.redis.connection.RedisClusterConfiguration;

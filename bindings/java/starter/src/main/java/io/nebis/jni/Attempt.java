@@ -10,11 +10,6 @@ package io.nebis.jni;
  * @param number starts at 1
  */
 public record Attempt(String key, String traceId, String transactionId, long fencingToken, int number) {
-    static Attempt unpack(byte[] packed) {
-        Unpacker in = new Unpacker(packed);
-        return new Attempt(in.text(), in.text(), in.text(), in.number(), in.integer());
-    }
-
     @Override
     public String toString() {
         return "Attempt[number=" + number + ", fencingToken=" + fencingToken + "]";

@@ -1,3 +1,3 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Internal. Wraps the C API. Only Attempt, Certainty, Header and Response are public API. */
+/** The values that the public API shares with the engine. */
 package io.nebis.jni;

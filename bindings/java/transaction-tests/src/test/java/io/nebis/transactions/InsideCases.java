@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
-import io.nebis.jni.NativeEngine;
+import io.nebis.engine.NativeEngine;
 import io.nebis.spring.IdempotentContext;
 import io.nebis.spring.IdempotentException;
 import io.nebis.transactions.Fixture.Status;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.nebis.jni.Status;
+import io.nebis.engine.foreign.Status;
 import io.nebis.spring.Idempotent;
 import java.nio.file.Path;
 import java.time.Duration;

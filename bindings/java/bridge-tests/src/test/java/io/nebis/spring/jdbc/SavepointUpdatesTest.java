@@ -4,7 +4,7 @@ package io.nebis.spring.jdbc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.alibaba.druid.pool.DruidDataSource;
-import io.nebis.jni.Statement;
+import io.nebis.engine.Statement;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;

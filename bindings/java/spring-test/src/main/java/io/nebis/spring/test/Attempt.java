@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.test;
 
-import io.nebis.jni.NativeCall;
-import io.nebis.jni.SimulatedCrash;
+import io.nebis.engine.NativeCall;
+import io.nebis.engine.SimulatedCrash;
 import io.nebis.spring.declare.IdempotentMethod;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

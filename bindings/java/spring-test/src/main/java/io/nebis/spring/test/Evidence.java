@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.test;
 
-import io.nebis.jni.NativeEngine;
+import io.nebis.engine.NativeEngine;
 import java.util.List;
 import java.util.stream.Stream;
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.test;
 
-import io.nebis.jni.NativeAdmin;
-import io.nebis.jni.NativeEngine;
+import io.nebis.engine.NativeAdmin;
+import io.nebis.engine.NativeEngine;
 import io.nebis.spring.IdempotentOperator;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;

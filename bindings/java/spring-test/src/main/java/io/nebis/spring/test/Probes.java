@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.test;
 
-import io.nebis.jni.NativeCall;
+import io.nebis.engine.NativeCall;
 import io.nebis.spring.attempt.CrashHooks;
 import io.nebis.spring.attempt.Execution;
 import io.nebis.spring.declare.IdempotentMethod;

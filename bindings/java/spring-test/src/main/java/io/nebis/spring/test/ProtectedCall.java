@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.test;
 
-import io.nebis.jni.Answer;
-import io.nebis.jni.NativeCall;
-import io.nebis.jni.Outcome;
+import io.nebis.engine.Answer;
+import io.nebis.engine.NativeCall;
+import io.nebis.engine.Outcome;
 import io.nebis.spring.IdempotentException;
 import io.nebis.spring.declare.IdempotentMethod;
 import io.nebis.spring.watch.effects.Progress;

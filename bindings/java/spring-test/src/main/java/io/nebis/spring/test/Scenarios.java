@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.test;
 
-import io.nebis.jni.NativeException;
+import io.nebis.engine.foreign.NativeException;
 import io.nebis.spring.IdempotentException;
 import java.time.Duration;
 import java.time.Instant;

@@ -4,7 +4,7 @@ package io.nebis.spring.test;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import io.nebis.jni.SimulatedCrash;
+import io.nebis.engine.SimulatedCrash;
 import io.nebis.shop.Checkout;
 import io.nebis.shop.Services;
 import io.nebis.shop.Shop;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import io.nebis.jni.SimulatedCrash;
+import io.nebis.engine.SimulatedCrash;
 import io.nebis.shop.Payments;
 import io.nebis.shop.Services;
 import io.nebis.shop.Shop;

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.attempt;
 
-import io.nebis.jni.Answer;
+import io.nebis.engine.Answer;
+import io.nebis.engine.NativeCall;
+import io.nebis.engine.NativeRules;
+import io.nebis.engine.Outcome;
+import io.nebis.engine.Result;
+import io.nebis.engine.StepReport;
 import io.nebis.jni.Certainty;
 import io.nebis.jni.Header;
-import io.nebis.jni.NativeCall;
-import io.nebis.jni.NativeRules;
-import io.nebis.jni.Outcome;
 import io.nebis.jni.Response;
-import io.nebis.jni.Result;
-import io.nebis.jni.StepReport;
 import io.nebis.spring.IdempotentException;
 import io.nebis.spring.NotExecutedException;
 import io.nebis.spring.declare.FailureClassifier;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.attempt;
 
-import io.nebis.jni.AsyncCall;
-import io.nebis.jni.NativeCall;
-import io.nebis.jni.NativeException;
-import io.nebis.jni.Status;
+import io.nebis.engine.AsyncCall;
+import io.nebis.engine.NativeCall;
+import io.nebis.engine.foreign.NativeException;
+import io.nebis.engine.foreign.Status;
 import io.nebis.spring.declare.IdempotentMethod;
 import io.nebis.spring.request.ClaimingCalls;
 import io.nebis.spring.request.Invocation;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.attempt;
 
-import io.nebis.jni.NativeCall;
+import io.nebis.engine.NativeCall;
 import io.nebis.spring.declare.IdempotentMethod;
 import io.nebis.spring.watch.effects.ConnectionProbe;
 import org.aopalliance.intercept.MethodInterceptor;

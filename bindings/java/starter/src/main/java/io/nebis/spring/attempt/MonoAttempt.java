@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.attempt;
 
-import io.nebis.jni.AsyncCall;
+import io.nebis.engine.AsyncCall;
+import io.nebis.engine.Ending;
+import io.nebis.engine.NativeCall;
+import io.nebis.engine.Result;
 import io.nebis.jni.Certainty;
-import io.nebis.jni.Ending;
-import io.nebis.jni.NativeCall;
 import io.nebis.jni.Response;
-import io.nebis.jni.Result;
 import io.nebis.spring.IdempotentContext;
 import io.nebis.spring.NotExecutedException;
 import io.nebis.spring.OutcomeUnknownException;

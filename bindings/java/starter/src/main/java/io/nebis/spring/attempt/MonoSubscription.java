@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.attempt;
 
-import io.nebis.jni.NativeCall;
+import io.nebis.engine.NativeCall;
 import io.nebis.spring.caller.ReactiveCaller;
 import io.nebis.spring.replay.AuthorizedMonoAdvice;
 import io.nebis.spring.request.Invocation;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.attempt;
 
-import io.nebis.jni.NativeCall;
-import io.nebis.jni.NativeException;
+import io.nebis.engine.NativeCall;
+import io.nebis.engine.foreign.NativeException;
 import io.nebis.spring.IdempotentException;
 
 /** Gets the key for a provider from the engine, which computes it. */

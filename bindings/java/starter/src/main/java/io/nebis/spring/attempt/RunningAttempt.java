@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.attempt;
 
-import io.nebis.jni.Answer;
+import io.nebis.engine.Answer;
+import io.nebis.engine.NativeCall;
+import io.nebis.engine.Result;
 import io.nebis.jni.Header;
-import io.nebis.jni.NativeCall;
 import io.nebis.jni.Response;
-import io.nebis.jni.Result;
 import io.nebis.spring.OutcomeUnknownException;
 import io.nebis.spring.declare.IdempotentMethod;
 import io.nebis.spring.request.Invocation;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.attempt;
 
+import io.nebis.engine.Result;
 import io.nebis.jni.Response;
-import io.nebis.jni.Result;
 import io.nebis.spring.declare.IdempotentMethod;
 import io.nebis.spring.json.FieldJson;
 import io.nebis.spring.replay.AdviceChain;

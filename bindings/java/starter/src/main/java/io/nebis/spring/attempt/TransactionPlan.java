@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.attempt;
 
-import io.nebis.jni.NativeCall;
-import io.nebis.jni.NativeOperation;
-import io.nebis.jni.Request;
+import io.nebis.engine.NativeCall;
+import io.nebis.engine.NativeOperation;
+import io.nebis.engine.Request;
 import java.util.List;
 import org.aopalliance.intercept.MethodInvocation;
 

@@ -3,9 +3,9 @@ package io.nebis.spring.boot;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import io.nebis.engine.NativeAdmin;
+import io.nebis.engine.foreign.NativeException;
 import io.nebis.jni.Header;
-import io.nebis.jni.NativeAdmin;
-import io.nebis.jni.NativeException;
 import io.nebis.jni.Response;
 import io.nebis.spring.support.ExchangeThreads;
 import java.io.ByteArrayInputStream;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.boot;
 
-import io.nebis.jni.NativeAdmin;
-import io.nebis.jni.NativeEngine;
-import io.nebis.jni.NativeException;
+import io.nebis.engine.NativeAdmin;
+import io.nebis.engine.NativeEngine;
+import io.nebis.engine.foreign.NativeException;
 import io.nebis.spring.connection.StartupErrors;
 import io.nebis.spring.support.NebisStartupException;
 import java.io.FileDescriptor;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.boot;
 
-import io.nebis.jni.NativeEngine;
+import io.nebis.engine.NativeEngine;
 import io.nebis.spring.connection.StartupErrors;
 import io.nebis.spring.support.Getters;
 import java.lang.reflect.InvocationHandler;

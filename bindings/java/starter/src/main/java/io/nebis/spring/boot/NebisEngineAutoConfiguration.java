@@ -2,9 +2,9 @@
 package io.nebis.spring.boot;
 
 import io.micrometer.core.instrument.binder.MeterBinder;
-import io.nebis.jni.NativeEngine;
-import io.nebis.jni.NativeException;
-import io.nebis.jni.NativeLibrary;
+import io.nebis.engine.NativeEngine;
+import io.nebis.engine.foreign.NativeException;
+import io.nebis.engine.library.NativeLibrary;
 import io.nebis.spring.IdempotentCallerResolver;
 import io.nebis.spring.caller.SecurityCaller;
 import io.nebis.spring.connection.LoginFollower;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.boot;
 
-import io.nebis.jni.NativeLibraryException;
+import io.nebis.engine.library.NativeLibraryException;
 import io.nebis.spring.support.NebisStartupException;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.boot.diagnostics.FailureAnalyzer;

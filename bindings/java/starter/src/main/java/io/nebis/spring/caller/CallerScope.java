@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.caller;
 
+import io.nebis.engine.NativeOperation;
+import io.nebis.engine.Request;
+import io.nebis.engine.Sender;
 import io.nebis.jni.Header;
-import io.nebis.jni.NativeOperation;
-import io.nebis.jni.Request;
-import io.nebis.jni.Sender;
 import io.nebis.spring.IdempotentException;
 import io.nebis.spring.rpc.RpcRequest;
 import io.nebis.spring.web.InboundRequest;

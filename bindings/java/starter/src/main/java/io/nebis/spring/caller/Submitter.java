@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.caller;
 
-import io.nebis.jni.Sender;
+import io.nebis.engine.Sender;
 import io.nebis.spring.rpc.RpcRequest;
 import io.nebis.spring.support.Jobs;
 import io.nebis.spring.web.InboundRequest;

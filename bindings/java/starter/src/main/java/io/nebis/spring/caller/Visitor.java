@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.caller;
 
+import io.nebis.engine.Sender;
 import io.nebis.jni.Header;
-import io.nebis.jni.Sender;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;

@@ -2,7 +2,7 @@
 package io.nebis.spring.calls;
 
 import feign.RequestInterceptor;
-import io.nebis.jni.NativeEngine;
+import io.nebis.engine.NativeEngine;
 import io.nebis.spring.boot.NebisEngineAutoConfiguration;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfiguration;

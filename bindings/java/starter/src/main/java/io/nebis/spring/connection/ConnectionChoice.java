@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.connection;
 
-import io.nebis.jni.NativeRules;
+import io.nebis.engine.NativeRules;
 import io.nebis.spring.support.NebisStartupException;
 import java.util.Locale;
 import java.util.function.Predicate;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.connection;
 
-import io.nebis.jni.NativeRules;
+import io.nebis.engine.NativeRules;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.slf4j.Logger;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.connection;
 
-import io.nebis.jni.NativeException;
-import io.nebis.jni.NativeRules;
+import io.nebis.engine.NativeRules;
+import io.nebis.engine.foreign.NativeException;
 import io.nebis.spring.connection.host.Connector;
 import io.nebis.spring.connection.host.HostThreads;
 import io.nebis.spring.connection.host.JdbcHost;

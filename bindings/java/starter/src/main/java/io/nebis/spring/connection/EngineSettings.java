@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.connection;
 
-import io.nebis.jni.Host;
-import io.nebis.jni.NativeException;
+import io.nebis.engine.Host;
+import io.nebis.engine.foreign.NativeException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;

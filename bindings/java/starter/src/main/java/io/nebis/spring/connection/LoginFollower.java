@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.connection;
 
-import io.nebis.jni.NativeEngine;
-import io.nebis.jni.NativeException;
+import io.nebis.engine.NativeEngine;
+import io.nebis.engine.foreign.NativeException;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.Executors;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.connection;
 
-import io.nebis.jni.RedisHost;
+import io.nebis.engine.RedisHost;
 import io.nebis.spring.connection.redis.ClientFactory;
 import io.nebis.spring.connection.redis.RedisConnections;
 import io.nebis.spring.support.Getters;

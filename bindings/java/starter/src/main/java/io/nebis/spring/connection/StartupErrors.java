@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.connection;
 
-import io.nebis.jni.NativeException;
+import io.nebis.engine.foreign.NativeException;
 import io.nebis.spring.support.NebisStartupException;
 import java.util.List;
 import java.util.regex.Matcher;

@@ -50,7 +50,7 @@ import org.springframework.core.type.AnnotationMetadata;
 import org.springframework.web.servlet.ViewResolver;
 import org.springframework.web.servlet.handler.MappedInterceptor;
 
-/** Protects the {@code @Idempotent} methods of a context that has a {@link io.nebis.jni.NativeEngine} bean. */
+/** Protects the {@code @Idempotent} methods of a context that has a {@link io.nebis.engine.NativeEngine} bean. */
 @AutoConfiguration
 @Import(IdempotentConfiguration.Proxies.class)
 public class IdempotentConfiguration {

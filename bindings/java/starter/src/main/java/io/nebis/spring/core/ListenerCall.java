@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
-import io.nebis.jni.NativeCall;
-import io.nebis.jni.Request;
+import io.nebis.engine.NativeCall;
+import io.nebis.engine.Request;
 import io.nebis.spring.attempt.Claims;
 import io.nebis.spring.attempt.RunningAttempt;
 import io.nebis.spring.declare.FailureClassifier;

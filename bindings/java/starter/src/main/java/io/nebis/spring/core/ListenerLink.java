@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
+import io.nebis.engine.NativeCall;
+import io.nebis.engine.NativeOperation;
+import io.nebis.engine.Outcome;
+import io.nebis.engine.Request;
+import io.nebis.engine.Result;
 import io.nebis.jni.Certainty;
-import io.nebis.jni.NativeCall;
-import io.nebis.jni.NativeOperation;
-import io.nebis.jni.Outcome;
-import io.nebis.jni.Request;
-import io.nebis.jni.Result;
 import io.nebis.spring.IdempotentException;
 import io.nebis.spring.declare.IdempotentMethod;
 import io.nebis.spring.listener.delivery.ListenerMethod;

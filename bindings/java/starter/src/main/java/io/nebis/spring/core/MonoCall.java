@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
-import io.nebis.jni.Answer;
-import io.nebis.jni.AsyncCall;
-import io.nebis.jni.NativeCall;
-import io.nebis.jni.Outcome;
+import io.nebis.engine.Answer;
+import io.nebis.engine.AsyncCall;
+import io.nebis.engine.NativeCall;
+import io.nebis.engine.Outcome;
 import io.nebis.spring.IdempotentContext;
 import io.nebis.spring.attempt.Claims;
 import io.nebis.spring.attempt.Execution;

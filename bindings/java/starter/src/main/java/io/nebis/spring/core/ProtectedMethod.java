@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
-import io.nebis.jni.NativeCall;
-import io.nebis.jni.NativeEngine;
-import io.nebis.jni.NativeException;
-import io.nebis.jni.NativeOperation;
-import io.nebis.jni.Outcome;
+import io.nebis.engine.NativeCall;
+import io.nebis.engine.NativeEngine;
+import io.nebis.engine.NativeOperation;
+import io.nebis.engine.Outcome;
+import io.nebis.engine.foreign.NativeException;
 import io.nebis.spring.IdempotentException;
 import io.nebis.spring.attempt.AttemptParts;
 import io.nebis.spring.attempt.Claims;

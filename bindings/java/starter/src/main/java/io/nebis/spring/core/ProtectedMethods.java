@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
-import io.nebis.jni.NativeEngine;
-import io.nebis.jni.NativeException;
+import io.nebis.engine.NativeEngine;
+import io.nebis.engine.foreign.NativeException;
 import io.nebis.spring.IdempotentStep;
 import io.nebis.spring.attempt.CrashHooks;
 import io.nebis.spring.declare.Collaborators;

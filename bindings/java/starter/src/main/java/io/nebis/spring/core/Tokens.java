@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
-import io.nebis.jni.NativeEngine;
+import io.nebis.engine.NativeEngine;
 import io.nebis.spring.IdempotentTokenService;
 import io.nebis.spring.caller.Caller;
 import io.nebis.spring.caller.Callers;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
-import io.nebis.jni.NativeException;
+import io.nebis.engine.foreign.NativeException;
 import io.nebis.spring.IdempotentException;
 import io.nebis.spring.declare.IdempotentMethod;
 import java.util.List;

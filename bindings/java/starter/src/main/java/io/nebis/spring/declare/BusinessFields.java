@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.declare;
 
-import io.nebis.jni.Request;
+import io.nebis.engine.Request;
 import io.nebis.spring.IdempotentInvocation;
 import io.nebis.spring.key.KeyParts;
 import io.nebis.spring.key.KeySource;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.declare;
 
-import io.nebis.jni.NativeEngine;
+import io.nebis.engine.NativeEngine;
 import io.nebis.spring.arguments.ArgumentJson;
 import io.nebis.spring.caller.Callers;
 import io.nebis.spring.json.ValueJson;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.declare;
 
+import io.nebis.engine.NativeOperation;
+import io.nebis.engine.Result;
 import io.nebis.jni.Certainty;
-import io.nebis.jni.NativeOperation;
-import io.nebis.jni.Result;
 import io.nebis.spring.IdempotentExceptionClassifier;
 import io.nebis.spring.NotExecutedException;
 import io.nebis.spring.OutcomeUnknownException;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.declare;
 
-import io.nebis.jni.NativeOperation;
+import io.nebis.engine.NativeOperation;
 import io.nebis.spring.IdempotentExceptionClassifier;
 import io.nebis.spring.value.ExceptionCodec;
 import io.nebis.spring.value.ValueCodec;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.declare;
 
-import io.nebis.jni.NativeOperation;
+import io.nebis.engine.NativeOperation;
+import io.nebis.engine.Result;
 import io.nebis.jni.Response;
-import io.nebis.jni.Result;
 import io.nebis.spring.arguments.FilledFields;
 import io.nebis.spring.json.FieldJson;
 import io.nebis.spring.key.Parameters;

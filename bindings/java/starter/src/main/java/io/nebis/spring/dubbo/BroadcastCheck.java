@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.dubbo;
 
-import io.nebis.jni.NativeEngine;
+import io.nebis.engine.NativeEngine;
 import io.nebis.spring.Idempotent;
 import io.nebis.spring.IdempotentException;
 import java.lang.reflect.Method;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.jdbc;
 
-import io.nebis.jni.NativeOperation;
+import io.nebis.engine.NativeOperation;
 import io.nebis.spring.attempt.Execution;
 import io.nebis.spring.attempt.TransactionPlan;
 import java.util.ArrayList;

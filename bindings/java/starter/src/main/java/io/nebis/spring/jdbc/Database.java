@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.jdbc;
 
-import io.nebis.jni.ClaimResult;
-import io.nebis.jni.Mark;
-import io.nebis.jni.NativeCall;
-import io.nebis.jni.NativeRules;
-import io.nebis.jni.Statement;
+import io.nebis.engine.ClaimResult;
+import io.nebis.engine.Mark;
+import io.nebis.engine.NativeCall;
+import io.nebis.engine.NativeRules;
+import io.nebis.engine.Statement;
 import io.nebis.spring.connection.Pools;
 import io.nebis.spring.support.Restoring;
 import io.nebis.spring.support.Wrappers;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.jdbc;
 
-import io.nebis.jni.Ending;
+import io.nebis.engine.Ending;
 import io.nebis.spring.attempt.AttemptEnd;
 import io.nebis.spring.attempt.Execution;
 import io.nebis.spring.rpc.LateReply;

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.jdbc;
 
-import io.nebis.jni.ClaimResult;
-import io.nebis.jni.NativeException;
-import io.nebis.jni.Outcome;
-import io.nebis.jni.Statement;
-import io.nebis.jni.Status;
+import io.nebis.engine.ClaimResult;
+import io.nebis.engine.Outcome;
+import io.nebis.engine.Statement;
+import io.nebis.engine.foreign.NativeException;
+import io.nebis.engine.foreign.Status;
 import io.nebis.spring.attempt.Execution;
 import io.nebis.spring.watch.effects.Effects;
 import java.sql.SQLException;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.jdbc;
 
-import io.nebis.jni.NativeEngine;
-import io.nebis.jni.NativeException;
+import io.nebis.engine.NativeEngine;
+import io.nebis.engine.foreign.NativeException;
 import io.nebis.spring.IdempotentException;
 import io.nebis.spring.attempt.TransactionPlan;
 import io.nebis.spring.attempt.TransactionStrategy;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.jdbc;
 
+import io.nebis.engine.Result;
+import io.nebis.engine.foreign.NativeException;
 import io.nebis.jni.Certainty;
-import io.nebis.jni.NativeException;
-import io.nebis.jni.Result;
 import io.nebis.spring.IdempotentException;
 import io.nebis.spring.NotExecutedException;
 import io.nebis.spring.attempt.AttemptEnd;

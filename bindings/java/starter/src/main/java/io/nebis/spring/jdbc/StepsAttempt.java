@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.jdbc;
 
+import io.nebis.engine.Ending;
+import io.nebis.engine.Result;
+import io.nebis.engine.Statement;
+import io.nebis.engine.foreign.NativeException;
 import io.nebis.jni.Certainty;
-import io.nebis.jni.Ending;
-import io.nebis.jni.NativeException;
-import io.nebis.jni.Result;
-import io.nebis.jni.Statement;
 import io.nebis.spring.NotExecutedException;
 import io.nebis.spring.attempt.AttemptEnd;
 import io.nebis.spring.attempt.Execution;

@@ -57,7 +57,8 @@ final class AllowedClasses {
 
     boolean isApplication(Class<?> type) {
         String organization = ORGANIZATIONS.get(type);
-        return !Supertypes.isJdk(type) && !"io.nebis.jni".equals(type.getPackageName())
+        return !Supertypes.isJdk(type) && !type.getName().startsWith("io.nebis.jni.")
+                && !type.getName().startsWith("io.nebis.engine.")
                 && (organizations.contains(organization) || organizations.contains(organization.split("\\.")[0]));
     }
 

@@ -2,7 +2,7 @@
 package io.nebis.spring.key;
 
 import com.fasterxml.jackson.core.JsonPointer;
-import io.nebis.jni.Request;
+import io.nebis.engine.Request;
 import io.nebis.spring.IdempotentInvocation;
 import io.nebis.spring.arguments.ArgumentJson;
 import io.nebis.spring.arguments.MessageDigests;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.listener;
 
-import io.nebis.jni.NativeEngine;
+import io.nebis.engine.NativeEngine;
 import io.nebis.spring.boot.NebisEngineAutoConfiguration;
 import io.nebis.spring.listener.delivery.Subscriptions;
 import io.nebis.spring.listener.kafka.KafkaRedelivery;

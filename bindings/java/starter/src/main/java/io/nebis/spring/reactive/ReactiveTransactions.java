@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.reactive;
 
-import io.nebis.jni.Ending;
+import io.nebis.engine.Ending;
 import java.util.function.Function;
 import org.springframework.transaction.NoTransactionException;
 import org.springframework.transaction.reactive.TransactionSynchronization;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.reactive;
 
+import io.nebis.engine.Request;
 import io.nebis.jni.Header;
-import io.nebis.jni.Request;
 import io.nebis.jni.Response;
 import io.nebis.spring.web.ControllerExchange;
 import java.lang.reflect.Method;

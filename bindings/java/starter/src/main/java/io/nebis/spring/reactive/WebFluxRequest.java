@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.reactive;
 
+import io.nebis.engine.Sender;
 import io.nebis.jni.Header;
-import io.nebis.jni.Sender;
 import io.nebis.spring.IdempotentException;
 import io.nebis.spring.web.ControllerExchange;
 import io.nebis.spring.web.InboundRequest;

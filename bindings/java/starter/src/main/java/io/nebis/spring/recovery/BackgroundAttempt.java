@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.recovery;
 
+import io.nebis.engine.NativeCall;
 import io.nebis.jni.Attempt;
-import io.nebis.jni.NativeCall;
 import io.nebis.spring.IdempotentContext;
 import io.nebis.spring.attempt.ProviderKeys;
 import io.nebis.spring.declare.IdempotentMethod;

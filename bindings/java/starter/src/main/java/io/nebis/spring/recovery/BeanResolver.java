@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.recovery;
 
+import io.nebis.engine.NativeResolver;
+import io.nebis.engine.Result;
 import io.nebis.jni.Certainty;
-import io.nebis.jni.NativeResolver;
-import io.nebis.jni.Result;
 import io.nebis.spring.IdempotentOutcomeResolver;
 import io.nebis.spring.IdempotentOutcomeResolver.Finding;
 import io.nebis.spring.declare.Collaborators;

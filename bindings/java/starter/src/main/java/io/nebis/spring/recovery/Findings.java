@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.recovery;
 
+import io.nebis.engine.Result;
 import io.nebis.jni.Certainty;
 import io.nebis.jni.Response;
-import io.nebis.jni.Result;
 import io.nebis.spring.IdempotentOutcomeResolver.Finding;
 import io.nebis.spring.declare.FailureClassifier;
 import io.nebis.spring.declare.IdempotentMethod;

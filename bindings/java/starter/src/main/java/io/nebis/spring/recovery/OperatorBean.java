@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.recovery;
 
-import io.nebis.jni.NativeAdmin;
-import io.nebis.jni.NativeEngine;
-import io.nebis.jni.NativeException;
-import io.nebis.jni.Status;
+import io.nebis.engine.NativeAdmin;
+import io.nebis.engine.NativeEngine;
+import io.nebis.engine.foreign.NativeException;
+import io.nebis.engine.foreign.Status;
 import io.nebis.spring.IdempotentException;
 import io.nebis.spring.IdempotentOperator;
 import io.nebis.spring.IdempotentOutcomeResolver.Finding;
@@ -59,7 +59,7 @@ public record OperatorBean(RegisteredMethods methods, BeanFactory beans) impleme
 
     @Override
     public Result settle(Entry entry, Finding finding, String actor, String reason) {
-        io.nebis.jni.Result outcome = Findings.forOperator(methodOf(entry.bizType()), finding);
+        io.nebis.engine.Result outcome = Findings.forOperator(methodOf(entry.bizType()), finding);
         return act(entry, "settle", Findings.withRows(finding, outcome), actor, reason);
     }
 
@@ -101,7 +101,7 @@ public record OperatorBean(RegisteredMethods methods, BeanFactory beans) impleme
         return new Page(List.copyOf(entries), (String) page.get("next"));
     }
 
-    private Result act(Entry entry, String action, io.nebis.jni.Result outcome, String actor, String reason) {
+    private Result act(Entry entry, String action, io.nebis.engine.Result outcome, String actor, String reason) {
         if (!entry.id().matches("\\p{XDigit}{16}")) {
             throw new IllegalArgumentException("the entry's id must have 16 hexadecimal digits");
         }
@@ -118,7 +118,7 @@ public record OperatorBean(RegisteredMethods methods, BeanFactory beans) impleme
     }
 
     private Map<String, Object> call(String path, Map<String, Object> input, String actor,
-                                     io.nebis.jni.Result outcome) {
+                                     io.nebis.engine.Result outcome) {
         NativeAdmin admin = new NativeAdmin(beans.getBean(NativeEngine.class));
         return EngineJson.parseMap(admin.call(path, EngineJson.write(input), actor, outcome));
     }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.recovery;
 
-import io.nebis.jni.NativeCall;
+import io.nebis.engine.NativeCall;
 import io.nebis.spring.IdempotentContext;
 import io.nebis.spring.attempt.AttemptContext;
 import io.nebis.spring.attempt.AttemptEnd;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.recovery;
 
+import io.nebis.engine.NativeCall;
+import io.nebis.engine.Result;
 import io.nebis.jni.Certainty;
-import io.nebis.jni.NativeCall;
-import io.nebis.jni.Result;
 import io.nebis.spring.AbandonedAction;
 import io.nebis.spring.AbandonedCallback;
 import io.nebis.spring.AbandonedRequest;

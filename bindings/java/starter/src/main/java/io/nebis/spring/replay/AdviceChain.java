@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.replay;
 
+import io.nebis.engine.Result;
 import io.nebis.jni.Header;
 import io.nebis.jni.Response;
-import io.nebis.jni.Result;
 import java.lang.ScopedValue.CallableOp;
 import java.security.CodeSource;
 import java.util.List;

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.replay;
 
-import io.nebis.jni.Answer;
+import io.nebis.engine.Answer;
+import io.nebis.engine.NativeCall;
+import io.nebis.engine.NativeRules;
+import io.nebis.engine.Outcome;
 import io.nebis.jni.Header;
-import io.nebis.jni.NativeCall;
-import io.nebis.jni.NativeRules;
-import io.nebis.jni.Outcome;
 import io.nebis.jni.Response;
 import io.nebis.spring.IdempotentException;
 import io.nebis.spring.IdempotentResponseProducer;

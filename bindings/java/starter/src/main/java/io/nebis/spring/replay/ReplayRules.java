@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.replay;
 
+import io.nebis.engine.NativeOperation;
+import io.nebis.engine.NativeRules;
+import io.nebis.engine.foreign.NativeException;
+import io.nebis.engine.foreign.Status;
 import io.nebis.jni.Header;
-import io.nebis.jni.NativeException;
-import io.nebis.jni.NativeOperation;
-import io.nebis.jni.NativeRules;
 import io.nebis.jni.Response;
-import io.nebis.jni.Status;
 import io.nebis.spring.RepeatSubmitException;
 import io.nebis.spring.arguments.IgnoredFields;
 import io.nebis.spring.declare.IdempotentMethod;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.request;
 
+import io.nebis.engine.NativeCall;
+import io.nebis.engine.NativeRules;
 import io.nebis.jni.Header;
-import io.nebis.jni.NativeCall;
-import io.nebis.jni.NativeRules;
 import io.nebis.spring.IdempotentException;
 import io.nebis.spring.IdempotentInvocation;
 import io.nebis.spring.NotExecutedException;

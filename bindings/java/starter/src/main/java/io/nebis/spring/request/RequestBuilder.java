@@ -2,10 +2,10 @@
 package io.nebis.spring.request;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.nebis.jni.NativeException;
-import io.nebis.jni.NativeOperation;
-import io.nebis.jni.Request;
-import io.nebis.jni.Status;
+import io.nebis.engine.NativeOperation;
+import io.nebis.engine.Request;
+import io.nebis.engine.foreign.NativeException;
+import io.nebis.engine.foreign.Status;
 import io.nebis.spring.IdempotentException;
 import io.nebis.spring.IdempotentInvocation;
 import io.nebis.spring.arguments.ArgumentSubstitutes;

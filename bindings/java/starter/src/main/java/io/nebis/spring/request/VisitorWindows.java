@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.request;
 
-import io.nebis.jni.Answer;
-import io.nebis.jni.AsyncCall;
+import io.nebis.engine.Answer;
+import io.nebis.engine.AsyncCall;
+import io.nebis.engine.NativeCall;
+import io.nebis.engine.NativeEngine;
+import io.nebis.engine.NativeOperation;
+import io.nebis.engine.Outcome;
+import io.nebis.engine.Request;
+import io.nebis.engine.Result;
+import io.nebis.engine.foreign.NativeException;
 import io.nebis.jni.Certainty;
-import io.nebis.jni.NativeCall;
-import io.nebis.jni.NativeEngine;
-import io.nebis.jni.NativeException;
-import io.nebis.jni.NativeOperation;
-import io.nebis.jni.Outcome;
-import io.nebis.jni.Request;
 import io.nebis.jni.Response;
-import io.nebis.jni.Result;
 import io.nebis.spring.caller.Visitor;
 import io.nebis.spring.declare.IdempotentMethod;
 import io.nebis.spring.declare.OperationPolicy;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.rpc;
 
+import io.nebis.engine.NativeRules;
+import io.nebis.engine.Sender;
 import io.nebis.jni.Header;
-import io.nebis.jni.NativeRules;
-import io.nebis.jni.Sender;
 import io.nebis.spring.IdempotentException;
 import io.nebis.spring.web.ControllerExchange;
 import io.nebis.spring.web.CurrentRequest;

@@ -12,8 +12,8 @@ import static io.nebis.spring.rules.Verdict.STORE;
 import static io.nebis.spring.rules.Verdict.STORE_REFUSAL;
 import static io.nebis.spring.rules.Verdict.UNKNOWN;
 
+import io.nebis.engine.Ending;
 import io.nebis.jni.Certainty;
-import io.nebis.jni.Ending;
 import io.nebis.spring.rules.Decision.Action;
 import io.nebis.spring.rules.Decision.Reason;
 import io.nebis.spring.rules.Facts.Circumstance;

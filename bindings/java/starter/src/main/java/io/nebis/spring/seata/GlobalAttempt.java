@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.seata;
 
+import io.nebis.engine.Ending;
+import io.nebis.engine.Outcome;
+import io.nebis.engine.Result;
 import io.nebis.jni.Certainty;
-import io.nebis.jni.Ending;
-import io.nebis.jni.Outcome;
-import io.nebis.jni.Result;
 import io.nebis.spring.NotExecutedException;
 import io.nebis.spring.attempt.AttemptEnd;
 import io.nebis.spring.attempt.DecidedEnd;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.seata;
 
+import io.nebis.engine.Ending;
+import io.nebis.engine.foreign.NativeException;
 import io.nebis.jni.Certainty;
-import io.nebis.jni.Ending;
-import io.nebis.jni.NativeException;
 import io.nebis.spring.OutcomeUnknownException;
 import io.nebis.spring.attempt.AttemptEnd;
 import io.nebis.spring.attempt.DecidedEnd;

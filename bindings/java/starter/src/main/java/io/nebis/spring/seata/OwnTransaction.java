@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.seata;
 
-import io.nebis.jni.Ending;
+import io.nebis.engine.Ending;
 import io.nebis.spring.NotExecutedException;
 import io.nebis.spring.attempt.Execution;
 import java.util.function.Predicate;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.seata;
 
-import io.nebis.jni.Ending;
-import io.nebis.jni.NativeEngine;
+import io.nebis.engine.Ending;
+import io.nebis.engine.NativeEngine;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.seata;
 
-import io.nebis.jni.NativeCall;
-import io.nebis.jni.NativeEngine;
-import io.nebis.jni.NativeException;
-import io.nebis.jni.NativeOperation;
-import io.nebis.jni.Outcome;
-import io.nebis.jni.Request;
+import io.nebis.engine.NativeCall;
+import io.nebis.engine.NativeEngine;
+import io.nebis.engine.NativeOperation;
+import io.nebis.engine.Outcome;
+import io.nebis.engine.Request;
+import io.nebis.engine.foreign.NativeException;
 import io.nebis.spring.attempt.Execution;
 import io.nebis.spring.attempt.TransactionPlan;
 import io.nebis.spring.attempt.TransactionStrategy;

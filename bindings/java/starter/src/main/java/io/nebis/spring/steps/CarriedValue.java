@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.steps;
 
+import io.nebis.engine.NativeRules;
+import io.nebis.engine.Result;
 import io.nebis.jni.Header;
-import io.nebis.jni.NativeRules;
 import io.nebis.jni.Response;
-import io.nebis.jni.Result;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Base64;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.steps;
 
+import io.nebis.engine.Result;
 import io.nebis.jni.Header;
 import io.nebis.jni.Response;
-import io.nebis.jni.Result;
 import io.nebis.spring.IdempotentInvocation;
 import io.nebis.spring.IdempotentStep;
 import io.nebis.spring.arguments.ArgumentChanges;

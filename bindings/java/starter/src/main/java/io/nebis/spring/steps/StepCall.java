@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.steps;
 
-import io.nebis.jni.Answer;
+import io.nebis.engine.Answer;
+import io.nebis.engine.Result;
+import io.nebis.engine.StepReport;
 import io.nebis.jni.Certainty;
-import io.nebis.jni.Result;
-import io.nebis.jni.StepReport;
 import io.nebis.spring.IdempotentException;
 import io.nebis.spring.OutcomeUnknownException;
 import io.nebis.spring.StepFault;

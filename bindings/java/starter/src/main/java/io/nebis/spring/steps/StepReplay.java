@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.steps;
 
-import io.nebis.jni.Answer;
+import io.nebis.engine.Answer;
+import io.nebis.engine.StepReport;
 import io.nebis.jni.Response;
-import io.nebis.jni.StepReport;
 import io.nebis.spring.IdempotentException;
 import io.nebis.spring.NotExecutedException;
 import io.nebis.spring.RejectedException;

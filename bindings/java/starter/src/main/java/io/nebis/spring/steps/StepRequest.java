@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.steps;
 
-import io.nebis.jni.NativeCall;
+import io.nebis.engine.NativeCall;
 import io.nebis.spring.declare.IdempotentMethod;
 
 /** A running attempt, as the steps that its method calls see it. */

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.support;
 
-import io.nebis.jni.NativeException;
-import io.nebis.jni.NativeOperation;
+import io.nebis.engine.NativeOperation;
+import io.nebis.engine.foreign.NativeException;
 import java.util.List;
 
 /** Stands for an application's exception in a log. It has the types and stack traces, but no texts. */

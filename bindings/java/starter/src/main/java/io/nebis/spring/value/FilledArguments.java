@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.value;
 
+import io.nebis.engine.Result;
 import io.nebis.jni.Header;
 import io.nebis.jni.Response;
-import io.nebis.jni.Result;
 import io.nebis.spring.arguments.FilledFields;
 import java.io.IOException;
 import java.util.Base64;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.value;
 
-import io.nebis.jni.NativeOperation;
-import io.nebis.jni.NativeValueCheck;
+import io.nebis.engine.NativeOperation;
+import io.nebis.engine.NativeValueCheck;
 import io.nebis.jni.Response;
 import io.nebis.spring.web.HttpValues;
 import java.io.IOException;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.web;
 
+import io.nebis.engine.NativeRules;
 import io.nebis.jni.Header;
-import io.nebis.jni.NativeRules;
 import io.nebis.jni.Response;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.web;
 
-import io.nebis.jni.Sender;
+import io.nebis.engine.Sender;
 import io.nebis.spring.IdempotentException;
 import java.lang.reflect.Method;
 import java.security.Principal;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.web;
 
-import io.nebis.jni.Request;
+import io.nebis.engine.Request;
 import io.nebis.spring.arguments.FileDigests;
 import jakarta.servlet.ReadListener;
 import jakarta.servlet.ServletInputStream;

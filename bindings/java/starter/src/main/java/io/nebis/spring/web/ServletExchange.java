@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.web;
 
+import io.nebis.engine.Request;
 import io.nebis.jni.Header;
-import io.nebis.jni.Request;
 import io.nebis.jni.Response;
 import io.nebis.spring.support.Supertypes;
 import jakarta.servlet.http.HttpServletRequest;

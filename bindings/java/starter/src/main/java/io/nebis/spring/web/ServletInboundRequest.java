@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.web;
 
+import io.nebis.engine.Sender;
 import io.nebis.jni.Header;
-import io.nebis.jni.Sender;
 import io.nebis.spring.IdempotentException;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;

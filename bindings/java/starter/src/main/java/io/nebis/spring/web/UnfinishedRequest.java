@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.web;
 
-import io.nebis.jni.Answer;
+import io.nebis.engine.Answer;
 import io.nebis.jni.Response;
 import io.nebis.spring.IdempotentException;
 import io.nebis.spring.RepeatSubmitException;

@@ -4,8 +4,8 @@ package io.nebis.spring.boot;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.nebis.jni.NativeEngine;
-import io.nebis.jni.NativeLibrary;
+import io.nebis.engine.NativeEngine;
+import io.nebis.engine.library.NativeLibrary;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -3,8 +3,8 @@ package io.nebis.spring.caller;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.nebis.engine.Sender;
 import io.nebis.jni.Header;
-import io.nebis.jni.Sender;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -4,7 +4,7 @@ package io.nebis.spring.core;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import io.nebis.jni.NativeEngine;
+import io.nebis.engine.NativeEngine;
 import io.nebis.spring.Idempotent;
 import java.nio.file.Path;
 import java.util.HashMap;

@@ -5,7 +5,7 @@ import static io.nebis.spring.core.Contexts.assertProblem;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.nebis.jni.NativeEngine;
+import io.nebis.engine.NativeEngine;
 import io.nebis.spring.Idempotent;
 import io.nebis.spring.IdempotentContext;
 import io.nebis.spring.IdempotentOutcomeResolver;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
-import io.nebis.jni.NativeEngine;
+import io.nebis.engine.NativeEngine;
 import io.nebis.spring.Idempotent;
 import io.nebis.spring.boot.Applications;
 import io.nebis.spring.support.Accessors;

@@ -3,8 +3,8 @@ package io.nebis.spring.rules;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.nebis.engine.Ending;
 import io.nebis.jni.Certainty;
-import io.nebis.jni.Ending;
 import io.nebis.spring.rules.Decision.Action;
 import io.nebis.spring.rules.Facts.Circumstance;
 import io.nebis.spring.rules.Facts.Contract;

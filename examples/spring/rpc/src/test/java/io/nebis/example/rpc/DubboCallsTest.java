@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
+import io.nebis.engine.NativeEngine;
 import io.nebis.example.rpc.stock.StockApi;
-import io.nebis.jni.NativeEngine;
 import io.nebis.spring.Idempotent;
 import java.time.Duration;
 import java.util.List;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.nebis.jni.NativeEngine;
+import io.nebis.engine.NativeEngine;
 import io.nebis.spring.Idempotent;
 import io.nebis.spring.Idempotent.Effects;
 import io.nebis.spring.Idempotent.Scope;

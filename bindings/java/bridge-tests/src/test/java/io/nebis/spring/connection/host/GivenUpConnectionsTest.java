@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.zaxxer.hikari.HikariDataSource;
-import io.nebis.jni.SqlHost.Purpose;
-import io.nebis.jni.SqlHost.StillConnecting;
-import io.nebis.jni.Statement;
+import io.nebis.engine.SqlHost.Purpose;
+import io.nebis.engine.SqlHost.StillConnecting;
+import io.nebis.engine.Statement;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;

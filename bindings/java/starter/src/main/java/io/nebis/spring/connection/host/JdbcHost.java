@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.connection.host;
 
-import io.nebis.jni.SqlHost;
-import io.nebis.jni.Statement;
+import io.nebis.engine.SqlHost;
+import io.nebis.engine.Statement;
 import java.sql.SQLException;
 import java.util.List;
 
@@ -13,18 +13,12 @@ public final class JdbcHost extends SqlHost<JdbcSession> {
 
     /** Connects on first use. */
     public JdbcHost(Connector connector) {
-        super(true);
         sessions = new JdbcSessions(connector, threads);
     }
 
     @Override
     protected JdbcSession borrow(Purpose purpose, long timeoutMillis) throws SQLException {
         return sessions.borrow(purpose, timeoutMillis);
-    }
-
-    @Override
-    protected Replies run(JdbcSession session, List<Statement> statements, long timeoutMillis) {
-        return run(session, statements, Phase.AUTO_COMMIT, timeoutMillis);
     }
 
     @Override

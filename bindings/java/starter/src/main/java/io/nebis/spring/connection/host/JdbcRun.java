@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.connection.host;
 
-import io.nebis.jni.SqlHost.Phase;
-import io.nebis.jni.SqlHost.Replies;
-import io.nebis.jni.SqlHost.Reply;
-import io.nebis.jni.Statement;
+import io.nebis.engine.SqlHost.Phase;
+import io.nebis.engine.SqlHost.Replies;
+import io.nebis.engine.SqlHost.Reply;
+import io.nebis.engine.Statement;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;

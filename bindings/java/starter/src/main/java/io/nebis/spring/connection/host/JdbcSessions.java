@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.connection.host;
 
-import io.nebis.jni.SqlHost.Purpose;
-import io.nebis.jni.SqlHost.StillConnecting;
+import io.nebis.engine.SqlHost.Purpose;
+import io.nebis.engine.SqlHost.StillConnecting;
 import java.sql.SQLException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.connection.redis;
 
-import io.nebis.jni.RedisHost.Endpoint;
+import io.nebis.engine.RedisHost.Endpoint;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 

@@ -9,7 +9,7 @@ import io.lettuce.core.RedisURI;
 import io.lettuce.core.StaticCredentialsProvider;
 import io.lettuce.core.TimeoutOptions;
 import io.lettuce.core.protocol.ProtocolVersion;
-import io.nebis.jni.RedisHost.Endpoint;
+import io.nebis.engine.RedisHost.Endpoint;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Set;

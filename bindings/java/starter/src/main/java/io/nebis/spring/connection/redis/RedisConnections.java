@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.connection.redis;
 
-import io.nebis.jni.RedisHost;
+import io.nebis.engine.RedisHost;
 import java.io.EOFException;
 import java.io.IOException;
 import java.security.GeneralSecurityException;

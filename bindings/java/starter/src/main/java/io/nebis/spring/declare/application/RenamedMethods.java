@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.declare.application;
 
-import io.nebis.jni.NativeException;
+import io.nebis.engine.foreign.NativeException;
 import io.nebis.spring.Idempotent;
 import io.nebis.spring.boot.EngineJson;
 import io.nebis.spring.declare.Collaborators;

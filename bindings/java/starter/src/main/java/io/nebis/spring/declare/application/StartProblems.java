@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.declare.application;
 
-import io.nebis.jni.NativeException;
-import io.nebis.jni.Status;
+import io.nebis.engine.foreign.NativeException;
+import io.nebis.engine.foreign.Status;
 import io.nebis.spring.IdempotentException;
 import io.nebis.spring.support.NebisStartupException;
 import java.util.Map;

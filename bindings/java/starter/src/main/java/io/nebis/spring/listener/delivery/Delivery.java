@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.listener.delivery;
 
-import io.nebis.jni.BrokerMessage;
+import io.nebis.engine.BrokerMessage;
+import io.nebis.engine.NativeDelivery;
+import io.nebis.engine.NativeDelivery.Action;
+import io.nebis.engine.NativeDelivery.Decision;
+import io.nebis.engine.NativeDelivery.Handling;
+import io.nebis.engine.NativeRules;
+import io.nebis.engine.Request;
 import io.nebis.jni.Header;
-import io.nebis.jni.NativeDelivery;
-import io.nebis.jni.NativeDelivery.Action;
-import io.nebis.jni.NativeDelivery.Decision;
-import io.nebis.jni.NativeDelivery.Handling;
-import io.nebis.jni.NativeRules;
-import io.nebis.jni.Request;
 import io.nebis.spring.IdempotentException;
 import io.nebis.spring.RejectedException;
 import io.nebis.spring.support.LoggedFailure;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.listener.delivery;
 
-import io.nebis.jni.NativeOperation;
+import io.nebis.engine.NativeOperation;
 import java.lang.reflect.Method;
 
 /**

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.listener.delivery;
 
-import io.nebis.jni.NativeRules;
+import io.nebis.engine.NativeRules;
 import io.nebis.spring.IdempotentException;
 import java.util.function.BooleanSupplier;
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.listener.delivery;
 
-import io.nebis.jni.BrokerMessage;
-import io.nebis.jni.NativeConsumer;
-import io.nebis.jni.NativeOperation;
+import io.nebis.engine.BrokerMessage;
+import io.nebis.engine.NativeConsumer;
+import io.nebis.engine.NativeOperation;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;

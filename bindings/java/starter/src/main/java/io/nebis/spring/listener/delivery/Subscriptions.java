@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.listener.delivery;
 
-import io.nebis.jni.NativeConsumer;
+import io.nebis.engine.NativeConsumer;
 import io.nebis.spring.support.Causes;
 import io.nebis.spring.support.NebisStartupException;
 import java.time.Duration;

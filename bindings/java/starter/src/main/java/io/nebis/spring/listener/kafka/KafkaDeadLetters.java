@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.listener.kafka;
 
-import io.nebis.jni.BrokerMessage;
+import io.nebis.engine.BrokerMessage;
 import io.nebis.jni.Header;
 import io.nebis.spring.listener.delivery.Subscription;
 import java.io.IOException;

@@ -2,9 +2,9 @@
 package io.nebis.spring.listener.kafka;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.nebis.jni.BrokerMessage;
+import io.nebis.engine.BrokerMessage;
+import io.nebis.engine.NativeDelivery;
 import io.nebis.jni.Header;
-import io.nebis.jni.NativeDelivery;
 import io.nebis.spring.arguments.ArgumentJson;
 import io.nebis.spring.listener.delivery.Delivery;
 import io.nebis.spring.listener.delivery.KeptMessage;

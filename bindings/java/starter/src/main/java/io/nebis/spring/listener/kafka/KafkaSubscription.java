@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.listener.kafka;
 
-import io.nebis.jni.BrokerMessage;
+import io.nebis.engine.BrokerMessage;
+import io.nebis.engine.NativeConsumer;
 import io.nebis.jni.Header;
-import io.nebis.jni.NativeConsumer;
 import io.nebis.spring.listener.delivery.Delivery;
 import io.nebis.spring.listener.delivery.Subscription;
 import io.nebis.spring.listener.delivery.Subscriptions;

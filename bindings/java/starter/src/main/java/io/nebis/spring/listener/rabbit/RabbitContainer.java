@@ -3,8 +3,8 @@ package io.nebis.spring.listener.rabbit;
 
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
-import io.nebis.jni.BrokerMessage;
-import io.nebis.jni.NativeConsumer;
+import io.nebis.engine.BrokerMessage;
+import io.nebis.engine.NativeConsumer;
 import io.nebis.spring.listener.delivery.ListenerMethod;
 import io.nebis.spring.listener.delivery.Subscription;
 import io.nebis.spring.listener.delivery.Subscriptions;

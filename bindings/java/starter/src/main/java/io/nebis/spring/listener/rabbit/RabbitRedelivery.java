@@ -2,7 +2,7 @@
 package io.nebis.spring.listener.rabbit;
 
 import com.rabbitmq.client.Channel;
-import io.nebis.jni.BrokerMessage;
+import io.nebis.engine.BrokerMessage;
 import io.nebis.jni.Header;
 import io.nebis.spring.listener.delivery.ContainerSetup;
 import io.nebis.spring.listener.delivery.Delivery;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.listener.rocketmq;
 
-import io.nebis.jni.NativeDelivery;
+import io.nebis.engine.NativeDelivery;
 import io.nebis.spring.listener.delivery.ContainerSetup;
 import io.nebis.spring.listener.delivery.CurrentMessage;
 import io.nebis.spring.listener.delivery.Delivery;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.watch.effects;
 
-import io.nebis.jni.SimulatedCrash;
+import io.nebis.engine.SimulatedCrash;
 import io.nebis.spring.watch.sql.ReadOnlyFunctions;
 import io.nebis.spring.watch.sql.SqlDialect;
 import io.nebis.spring.watch.sql.SqlStatement;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.watch.effects;
 
-import io.nebis.jni.NativeEngine;
+import io.nebis.engine.NativeEngine;
 import io.nebis.spring.support.Supertypes;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.Proxy;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.watch.effects;
 
-import io.nebis.jni.Mark;
+import io.nebis.engine.Mark;
 import io.nebis.spring.watch.sql.Doubt;
 import io.nebis.spring.watch.sql.ReadOnlyFunctions;
 import java.sql.SQLException;

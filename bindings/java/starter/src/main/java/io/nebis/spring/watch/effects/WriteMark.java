@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.watch.effects;
 
-import io.nebis.jni.Answer;
-import io.nebis.jni.Mark;
-import io.nebis.jni.NativeCall;
-import io.nebis.jni.NativeException;
-import io.nebis.jni.Outcome;
+import io.nebis.engine.Answer;
+import io.nebis.engine.Mark;
+import io.nebis.engine.NativeCall;
+import io.nebis.engine.Outcome;
+import io.nebis.engine.foreign.NativeException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLTransactionRollbackException;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.watch.sql;
 
-import io.nebis.jni.NativeRules;
-import io.nebis.jni.SqlTrait;
+import io.nebis.engine.NativeRules;
+import io.nebis.engine.SqlTrait;
 import java.lang.reflect.Method;
 import java.sql.SQLException;
 import java.sql.SQLRecoverableException;
