@@ -113,9 +113,9 @@ run-drogon:  ## Run two Drogon order services on PostgreSQL and Redis, and kill 
 
 run-spring:  ## Run the Spring Boot services while killing them (ARGS=orders, hosts, chain, checkout, rpc, seata, slow or slow-gateway: only that scene)
 	@tools/deps test
-	$(call BUILD,$(PRESET)) --target nebis nebis_jni nebis-faultproxy
+	$(call BUILD,$(PRESET)) --target nebis nebis_c nebis-faultproxy
 	tools/maven compile
-	examples/spring/scenes/run --library build/$(PRESET)/lib/libnebis_jni.so --nebis build/$(PRESET)/bin/nebis $(ARGS)
+	examples/spring/scenes/run --library build/$(PRESET)/lib/libnebis.so --nebis build/$(PRESET)/bin/nebis $(ARGS)
 
 run-receipts:  ## Run twelve mishaps on Django and Express shops with each form of receipts, behind two gateways (ARGS='--only deadlock')
 	@tools/deps servers
@@ -133,8 +133,8 @@ deps:  ## Install the Debian 12 packages for all tests and linters
 
 install-spring:  ## Install the Spring starters and the crash test into the local Maven repository
 	@tools/deps spring
-	$(call CONFIGURE,install) -DNEBIS_SPRING_ONLY=ON >/dev/null && cmake --build build/install -j$(JOBS) --target nebis_jni
-	tools/install-spring --library build/install/lib/libnebis_jni.so $(ARGS)
+	$(call CONFIGURE,install) -DNEBIS_SPRING_ONLY=ON >/dev/null && cmake --build build/install -j$(JOBS) --target nebis_c
+	tools/install-spring --library build/install/lib/libnebis.so $(ARGS)
 
 # The Debian packages have every component, so a missing library must fail their build.
 PACKS_DEBS = $(if $(filter tarball jar image middleware,$(ARGS)),$(filter debs,$(ARGS)),debs)
@@ -147,7 +147,7 @@ else
 	@tools/deps package
 	tools/package build/install $(ARGS) --check
 	CXX= cmake --fresh --preset install -DCMAKE_INSTALL_PREFIX=/usr $(if $(PACKS_DEBS),$(ALL_PARTS)) >/dev/null
-	cmake --build build/install -j$(JOBS) $(if $(filter debs tarball image,$(ARGS)),,$(if $(filter jar,$(ARGS)),--target nebis_jni))
+	cmake --build build/install -j$(JOBS) $(if $(filter debs tarball image,$(ARGS)),,$(if $(filter jar,$(ARGS)),--target nebis_c))
 endif
 	rm -rf build/packages
 	tools/package build/install $(ARGS)
@@ -190,8 +190,8 @@ test-servers: build  ## Install other server versions and run the conformance an
 
 test-platforms:  ## Build the starter for all platforms, and test it under Wine and QEMU (ARGS=windows-x86_64: one target)
 	@tools/deps platforms
-	$(call BUILD,$(PRESET)) --target nebis_jni
-	tools/test-platforms --library build/$(PRESET)/lib/libnebis_jni.so $(ARGS)
+	$(call BUILD,$(PRESET)) --target nebis_c
+	tools/test-platforms --library build/$(PRESET)/lib/libnebis.so $(ARGS)
 
 test-newest: deps  ## Build and run the unit tests with conda-forge's newest g++, clang and Boost (ARGS=clang++: one compiler)
 	JOBS=$(JOBS) tools/test-newest $(ARGS)
@@ -272,23 +272,23 @@ bench-adapters: deps  ## Measure each adapter's throughput with and without Nebi
 	bench/adapters/run build/release/bin $(ARGS)
 
 bench-spring: deps  ## Compare the Spring Boot starter with a hand-written aspect (ARGS='--only mariadb --rounds 3')
-	$(call BUILD,release) --target nebis_jni
+	$(call BUILD,release) --target nebis_c
 	bench/run spring --json build/bench-spring.json $(ARGS)
 
 bench-slow-commits:  ## Measure a Spring method with and without Nebis while commits take 50 ms and 1 s
 	@tools/deps test
-	$(call BUILD,$(PRESET)) --target nebis_jni nebis-faultproxy
+	$(call BUILD,$(PRESET)) --target nebis_c nebis-faultproxy
 	tools/maven compile
 	bench/slow_store/commits build/$(PRESET)
 
 bench-slow-scenes:  ## Keep each store slow for ten minutes, and compare Spring and the gateway with a plain service (ARGS='--only mysql')
 	@tools/deps test
-	$(call BUILD,$(PRESET)) --target nebis nebis_jni nebis-faultproxy
+	$(call BUILD,$(PRESET)) --target nebis nebis_c nebis-faultproxy
 	tools/maven compile
 	bench/slow_store/scenes build/$(PRESET) $(ARGS)
 
 bench-figures:  ## Measure the figures of docs/performance.md and write them into it (ARGS=spring: only that part)
 	@tools/deps bench
-	$(call BUILD,release) --target nebis nebis_jni nebis-bench nebis-bench-engines
+	$(call BUILD,release) --target nebis nebis_c nebis-bench nebis-bench-engines
 	bench/measure-figures $(ARGS)
 	bench/update-figures

@@ -1,5 +1,4 @@
 add_subdirectory(c)
-add_subdirectory(java/jni)
 if(NEBIS_PORTABLE)
     nebis_portable_library()
 endif()

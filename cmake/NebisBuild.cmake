@@ -64,14 +64,6 @@ if(PROJECT_IS_TOP_LEVEL)
     endif()
 endif()
 
-# The JNI glue needs a JDK's headers.
-find_program(NEBIS_JAVAC javac)
-if(NEBIS_JAVAC)
-    file(REAL_PATH "${NEBIS_JAVAC}" javac)
-    cmake_path(GET javac PARENT_PATH jdk_bin)
-    find_path(NEBIS_JNI_INCLUDE jni.h HINTS "$ENV{JAVA_HOME}/include" "${jdk_bin}/../include")
-endif()
-
 # For tests, examples and other code that takes longer to compile than to run.
 set(NEBIS_UNOPTIMIZED $<$<CONFIG:Debug>:-O0>)
 if(NOT PROJECT_IS_TOP_LEVEL OR NOT CMAKE_CXX_FLAGS_DEBUG MATCHES "-O[^0]")  # each further set of flags costs a precompiled header

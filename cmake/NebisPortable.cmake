@@ -1,5 +1,5 @@
-# Takes the place of NebisParts.cmake for the portable library: the C API and the JNI glue in one file that needs only
-# the operating system. No native driver is built. tools/portable supplies the compiler and the libraries.
+# Takes the place of NebisParts.cmake for the portable library: the C API in one file that needs only the operating
+# system. No native driver is built. tools/portable supplies the compiler and the libraries.
 
 if(NOT NEBIS_PORTABLE_PREFIXES)
     message(FATAL_ERROR "NEBIS_PORTABLE needs libraries that were built for its target; run tools/portable instead")
@@ -42,28 +42,21 @@ else()
     add_compile_definitions(pthread_create=nebis_create_thread)  # see src/base/platform/posix_thread_stack.cpp
 endif()
 
-# nebis_portable_library(): the target nebis_portable. Called after the C API and the JNI glue are declared.
+# nebis_portable_library(): the target nebis_portable. Called after the C API is declared.
 function(nebis_portable_library)
-    if(NOT TARGET nebis_jni)
-        message(FATAL_ERROR "The portable library needs a JDK's jni.h; run `tools/deps portable`")
-    endif()
     set(c_api "${Nebis_SOURCE_DIR}/bindings/c")
-    file(GLOB jni_sources "${Nebis_SOURCE_DIR}/bindings/java/jni/*.cpp")
     get_target_property(objects nebis_c_objects NEBIS_OBJECTS)
-    add_library(nebis_portable SHARED ${objects} ${jni_sources})
+    add_library(nebis_portable SHARED ${objects})
     target_link_libraries(nebis_portable PRIVATE nebis_flags nebis_c_static)
-    target_include_directories(nebis_portable SYSTEM PRIVATE "${NEBIS_JNI_INCLUDE}" "${NEBIS_JNI_INCLUDE}/linux")
     target_include_directories(nebis_portable INTERFACE "${c_api}/include")
     set_target_properties(nebis_portable PROPERTIES OUTPUT_NAME nebis LIBRARY_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/bin")
-    set_target_properties(nebis_c PROPERTIES OUTPUT_NAME nebis_without_jni EXCLUDE_FROM_ALL ON)
+    set_target_properties(nebis_c PROPERTIES OUTPUT_NAME nebis_unused EXCLUDE_FROM_ALL ON)
 
     # Everything is compiled as hidden, so the C API's headers are first read with an attribute that exports them.
     if(WIN32)
         set(push "clang attribute push(__attribute__((dllexport)), apply_to = function)")
         set(pop "clang attribute pop")
         set_target_properties(nebis_portable PROPERTIES PREFIX "")
-        # Apart from this macro, Linux's jni_md.h fits every target.
-        target_compile_definitions(nebis_portable PRIVATE "JNIEXPORT=__attribute__((dllexport))")
     else()
         set(push "GCC visibility push(default)")
         set(pop "GCC visibility pop")
@@ -91,9 +84,7 @@ function(nebis_portable_library)
         target_link_options(nebis_portable PRIVATE "LINKER:-dead_strip" "LINKER:-install_name,@rpath/libnebis.dylib")
         set_target_properties(nebis_portable PROPERTIES NO_SONAME ON)
     elseif(NOT WIN32)
-        set(script "${CMAKE_BINARY_DIR}/exports.map")
-        file(READ "${c_api}/exports.map" versions)
-        file(CONFIGURE OUTPUT "${script}" CONTENT "${versions}NEBIS_JNI { global: Java_io_nebis_jni_*; };\n")
+        set(script "${c_api}/exports.map")
         set_target_properties(nebis_portable PROPERTIES LINK_DEPENDS "${script}")
         target_link_options(nebis_portable PRIVATE "LINKER:--version-script=${script},--gc-sections,-z,nodelete,-z,defs")
     endif()

@@ -26,7 +26,7 @@ set(admin_api src/admin dashboard/site adapters/http)
 set(gateway ${commands} gateway adapters/http)
 set(page dashboard)
 set(c_api bindings/CMakeLists.txt bindings/c src/admin src/crash_test adapters/http adapters/messaging drivers/stores/plain_sql)
-set(spring ${stores} ${c_api} bindings/java/pom.xml bindings/java/.mvn bindings/java/jni bindings/java/starter
+set(spring ${stores} ${c_api} bindings/java/pom.xml bindings/java/.mvn bindings/java/starter
     bindings/java/spring-test docs/nebis.schema.json tools/maven tests/spring)
 set(tidy ${build} .clang-tidy tools/lint/tidy tools/lint/linted_files.py tools/lint/exempt.txt tests/tidy)
 # The gate runs these too, because they also fail after a change of the code.

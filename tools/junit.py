@@ -46,5 +46,5 @@ def command(source: Path, build: Path) -> list[str | Path]:
     package = re.findall(r"^package ([\w.]+)", source.read_text(), re.M)[0]
     return ["env", f"NEBIS_SERVERS_CACHE={build}/server-cache", "tools/servers", "run", "--strict", *servers, "--",
             "tools/maven", "--projects", artifact, "--also-make", "test", f"-Dtest={package}.{source.stem}",
-            "-Dsurefire.failIfNoSpecifiedTests=false", f"-Dnebis.library.path={build}/lib/libnebis_jni.so",
+            "-Dsurefire.failIfNoSpecifiedTests=false", f"-Dnebis.library.path={build}/lib/libnebis.so",
             f"-Dnebis.program={build}/bin/nebis"]

@@ -26,6 +26,9 @@ target_link_libraries(nebis_c PRIVATE "$<BUILD_INTERFACE:Nebis::starter>" "$<BUI
                                       "$<BUILD_INTERFACE:Nebis::messaging>" "$<BUILD_INTERFACE:nebis_dashboard>")
 # An engine's threads may outlive nebis_close, so the library is never unloaded.
 target_link_options(nebis_c PRIVATE "LINKER:--version-script=${CMAKE_CURRENT_SOURCE_DIR}/exports.map" "LINKER:-z,nodelete")
+if(NEBIS_SPRING_ONLY)  # a source that was wrongly left out must fail here, not in the JVM
+    target_link_options(nebis_c PRIVATE "LINKER:-z,defs")
+endif()
 set_target_properties(nebis_c PROPERTIES OUTPUT_NAME nebis EXPORT_NAME c SOVERSION 1 VERSION 1.0.0
                                          LIBRARY_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}/lib"
                                          LINK_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/exports.map")

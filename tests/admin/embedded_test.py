@@ -23,7 +23,7 @@ from admin_support import ROOT, AdminTest, Client, basic, eventually, main
 from support import ENVIRONMENT, dashed
 
 LIBRARY = Path(sys.argv.pop(2)).resolve()
-PORTABLE = "jni" not in LIBRARY.name
+PORTABLE = LIBRARY.parent.parent.name == "portable"
 POSTGRES = "NEBIS_TEST_POSTGRES" in os.environ
 ADDRESS = os.environ["NEBIS_TEST_POSTGRES" if POSTGRES else "NEBIS_TEST_MYSQL"]
 TARGET = ROOT / "examples/spring/operator/target"

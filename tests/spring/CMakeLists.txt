@@ -1,6 +1,7 @@
 # The starter's JUnit tests are in bindings/java. They need a JDK and Maven, and a JVM cannot load a sanitized library.
+find_program(NEBIS_JAVAC javac)
 find_program(NEBIS_MAVEN mvn)
-if(NOT TARGET nebis_jni OR NOT NEBIS_MAVEN OR NEBIS_SANITIZE)
+if(NOT TARGET nebis_c OR NOT NEBIS_JAVAC OR NOT NEBIS_MAVEN OR NEBIS_SANITIZE)
     return()
 endif()
 set(maven "${Nebis_SOURCE_DIR}/tools/maven")
@@ -16,11 +17,11 @@ file(CONFIGURE OUTPUT java_inputs.txt CONTENT "@java_inputs@" @ONLY)  # changes 
 set(compiled "${Nebis_SOURCE_DIR}/bindings/java/starter/target/all-modules-compiled")  # `mvn clean` deletes it
 add_custom_command(OUTPUT "${compiled}" COMMENT "Compiling the Java modules" VERBATIM
     COMMAND "${maven}" test -Dtest=NativeRulesTest -Dsurefire.failIfNoSpecifiedTests=false
-            "-Dnebis.library.path=$<TARGET_FILE:nebis_jni>"
+            "-Dnebis.library.path=$<TARGET_LINKER_FILE:nebis_c>"
     COMMAND "${CMAKE_COMMAND}" -E touch "${compiled}"
     DEPENDS ${java_inputs} "${CMAKE_CURRENT_BINARY_DIR}/java_inputs.txt")
 add_custom_target(java_classes ALL DEPENDS "${compiled}")
-add_dependencies(java_classes nebis_jni)
+add_dependencies(java_classes nebis_c)
 
 # tools/run-tests looks up here which servers a class needs. A line has the modules, the tags and the servers of one run.
 set(runs "${Nebis_BINARY_DIR}/junit-runs.txt")
@@ -37,7 +38,7 @@ function(nebis_junit_test name)
     nebis_script_test(spring.${name}
         COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run --strict ${arg_SERVERS} --
                 "${maven}" -Pcompiled --projects ${modules} --also-make --fail-at-end test "-Dgroups=${arg_TAGS}"
-                -DtempDir=surefire-${name} "-Dnebis.library.path=$<TARGET_FILE:nebis_jni>"
+                -DtempDir=surefire-${name} "-Dnebis.library.path=$<TARGET_LINKER_FILE:nebis_c>"
                 "-Dnebis.program=$<TARGET_FILE:nebis>" ${arg_OPTIONS}
         NEEDS java_classes LABELS ${arg_LABELS})
 endfunction()
@@ -81,18 +82,20 @@ nebis_junit_test(variants MODULES bridge-tests TAGS variants SERVERS mariadb pos
 
 nebis_script_test(spring.virtual_threads
     COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run --strict postgres --
-            "${CMAKE_CURRENT_SOURCE_DIR}/virtual_threads.py" "$<TARGET_FILE:nebis_jni>"
+            "${CMAKE_CURRENT_SOURCE_DIR}/virtual_threads.py" "$<TARGET_LINKER_FILE:nebis_c>"
     NEEDS java_classes LABELS integration PROCESSORS 2)
 
 # The drivers' conformance suites, in a program that starts a JVM for its connections.
+file(REAL_PATH "${NEBIS_JAVAC}" javac)
+cmake_path(GET javac PARENT_PATH jdk_bin)
+find_path(NEBIS_JNI_INCLUDE jni.h HINTS "$ENV{JAVA_HOME}/include" "${jdk_bin}/../include" REQUIRED)
 find_library(NEBIS_JVM jvm HINTS "${NEBIS_JNI_INCLUDE}/../lib/server" REQUIRED)
-get_target_property(jni_sources nebis_jni SOURCES)
-list(TRANSFORM jni_sources PREPEND "${Nebis_SOURCE_DIR}/bindings/java/jni/")
-nebis_test(bridge_conformance_test SOURCES bridge_conformance.cpp ${jni_sources}
+nebis_test(bridge_conformance_test SOURCES bridge_conformance.cpp
            LINK nebis_c_static nebis_test_servers Nebis::conformance Nebis::redis_store nebis_faultproxy "${NEBIS_JVM}"
            LABELS integration TOGETHER
            ENVIRONMENT "NEBIS_BRIDGE_TARGET=${Nebis_SOURCE_DIR}/bindings/java/bridge-tests/target")
 add_dependencies(bridge_conformance_test java_classes)
+target_compile_definitions(bridge_conformance_test PRIVATE NEBIS_LIBRARY="$<TARGET_LINKER_FILE:nebis_c>")
 target_include_directories(bridge_conformance_test PRIVATE "${Nebis_SOURCE_DIR}/bindings")
 target_include_directories(bridge_conformance_test SYSTEM PRIVATE "${NEBIS_JNI_INCLUDE}" "${NEBIS_JNI_INCLUDE}/linux")
 nebis_script_test(spring.bridge_redis_groups COMMAND bridge_conformance_test LABELS long TIMEOUT 900 SERIAL
@@ -106,7 +109,7 @@ foreach(scene IN ITEMS orders hosts checkout slow slow-gateway chain rpc seata)
         set(length "")
     endif()
     nebis_script_test(spring.${scene}
-        COMMAND "${Nebis_SOURCE_DIR}/examples/spring/scenes/run" ${scene} --short --library $<TARGET_FILE:nebis_jni>
+        COMMAND "${Nebis_SOURCE_DIR}/examples/spring/scenes/run" ${scene} --short --library $<TARGET_LINKER_FILE:nebis_c>
                 --nebis $<TARGET_FILE:nebis> --logs "${CMAKE_CURRENT_BINARY_DIR}/${scene}"
         NEEDS nebis-faultproxy java_classes LABELS integration PROCESSORS 2 ${length})
     # Each scene starts several JVMs at once, so they take turns.
@@ -115,7 +118,7 @@ endforeach()
 
 set(embedded "${Nebis_SOURCE_DIR}/tests/admin/embedded_test.py" $<TARGET_FILE:nebis>)
 nebis_script_test(spring.dashboard
-    COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run --strict postgres -- ${embedded} $<TARGET_FILE:nebis_jni>
+    COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run --strict postgres -- ${embedded} $<TARGET_LINKER_FILE:nebis_c>
     NEEDS java_classes LABELS integration ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
 nebis_script_test(spring.portable_library COMMAND "${Nebis_SOURCE_DIR}/tools/portable" linux-x86_64 LABELS long TIMEOUT 3600 PROCESSORS 2)
 nebis_script_test(spring.dashboard_portable
@@ -127,20 +130,20 @@ set_tests_properties(spring.dashboard_portable PROPERTIES FIXTURES_REQUIRED port
 
 foreach(release IN ITEMS 0.4.0 0.5.0 0.6.0 0.7.0 0.8.0 0.9.0)
     nebis_script_test(compat.${release}.spring COMMAND "${Nebis_SOURCE_DIR}/tests/compat/run" $<TARGET_FILE_DIR:nebis> ${release} spring
-        NEEDS nebis_jni java_classes LABELS integration)
+        NEEDS nebis_c java_classes LABELS integration)
 endforeach()
 nebis_script_test(compat.lower_defaults
-    COMMAND "${Nebis_SOURCE_DIR}/tests/compat/lower-defaults/run" $<TARGET_FILE:nebis_jni>
+    COMMAND "${Nebis_SOURCE_DIR}/tests/compat/lower-defaults/run" $<TARGET_LINKER_FILE:nebis_c>
             "${Nebis_SOURCE_DIR}/bindings/java/starter/target/classes"
     NEEDS java_classes LABELS integration)
 
 nebis_script_test(spring.installed
     COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run --strict postgres redis --
-            "${CMAKE_CURRENT_SOURCE_DIR}/installed_test.py" "$<TARGET_FILE:nebis_jni>" "$<TARGET_FILE:nebis>"
+            "${CMAKE_CURRENT_SOURCE_DIR}/installed_test.py" "$<TARGET_LINKER_FILE:nebis_c>" "$<TARGET_FILE:nebis>"
     LABELS integration PROCESSORS 2)
 nebis_script_test(spring.installed_versions
     COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run --strict postgres redis --
-            "${CMAKE_CURRENT_SOURCE_DIR}/installed_test.py" "$<TARGET_FILE:nebis_jni>" "$<TARGET_FILE:nebis>"
+            "${CMAKE_CURRENT_SOURCE_DIR}/installed_test.py" "$<TARGET_LINKER_FILE:nebis_c>" "$<TARGET_FILE:nebis>"
     LABELS integration TIMEOUT 1800 PROCESSORS 2 LONG
     ENVIRONMENT NEBIS_ALL_BOOT_VERSIONS=1)
 # Two Maven processes must not download the same file at once.

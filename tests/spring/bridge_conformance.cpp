@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// The conformance suites on an application's connections: the C API's host drivers, the JNI glue, and real Java clients
+// The conformance suites on an application's connections: the C API's host drivers, the starter's, and real Java clients
 // in a JVM that this program starts. NEBIS_BRIDGE_SERVERS selects other servers than the default ones, such as "tidb".
 #include "c/host/hosts.hpp"
 #include "faultproxy/fault_proxy.hpp"
-#include "java/jni/hosts.hpp"
 #include "nebis/conformance.hpp"
 #include "nebis/redis_store.hpp"
 #include "support/servers.hpp"
 
 #include <gtest/gtest.h>
+#include <jni.h>
 
 #include <cstdlib>
 #include <fstream>
@@ -33,7 +33,7 @@ JavaVM* start_jvm() {
                                    "-XX:TieredStopAtLevel=1",
                                    "-XX:+UseSerialGC",
                                    "-Xmx384m",
-                                   "-Xcheck:jni",
+                                   std::string("-Dnebis.library.path=") + NEBIS_LIBRARY,
                                    "--enable-native-access=ALL-UNNAMED"};
     std::vector<JavaVMOption> options(flags.size());
     for (std::size_t i = 0; i < flags.size(); ++i) options[i].optionString = flags[i].data();
@@ -45,10 +45,11 @@ JavaVM* start_jvm() {
 }
 
 /// The drivers for the Host that io.nebis.bridge.ConformanceHosts creates for this server.
-nebis::Drivers java_drivers(const char* section, const char* kind, const std::string& server,
-                            const std::string& address) {
+nebis::Drivers java_drivers(const char* section, const std::string& server, const std::string& address) {
     static JavaVM* const vm = start_jvm();
-    JNIEnv* env = nebis::jni::attached_env(vm);
+    JNIEnv* env = nullptr;
+    if (vm->AttachCurrentThreadAsDaemon(reinterpret_cast<void**>(&env), nullptr) != JNI_OK)
+        throw std::runtime_error("the JVM did not take this thread");
     const auto checked = [env](auto result) {
         if (env->ExceptionCheck() == JNI_FALSE) return result;
         env->ExceptionDescribe();
@@ -57,10 +58,12 @@ nebis::Drivers java_drivers(const char* section, const char* kind, const std::st
     checked(env->PushLocalFrame(8));
     jclass type = checked(env->FindClass("io/nebis/bridge/ConformanceHosts"));
     jmethodID create =
-        checked(env->GetStaticMethodID(type, "create", "(Ljava/lang/String;Ljava/lang/String;)Lio/nebis/jni/Host;"));
-    jobject object = checked(env->CallStaticObjectMethod(type, create, env->NewStringUTF(server.c_str()),
-                                                         env->NewStringUTF(address.c_str())));
-    const nebis_host_section host = nebis::jni::host_of(section, kind, new nebis::jni::Upcall(env, object));
+        checked(env->GetStaticMethodID(type, "describe", "(Ljava/lang/String;Ljava/lang/String;Ljava/lang/String;)J"));
+    const jlong described =
+        checked(env->CallStaticLongMethod(type, create, env->NewStringUTF(section), env->NewStringUTF(server.c_str()),
+                                          env->NewStringUTF(address.c_str())));
+    // NOLINTNEXTLINE(performance-no-int-to-ptr): Java has addresses as numbers
+    const nebis_host_section& host = *reinterpret_cast<const nebis_host_section*>(described);
     env->PopLocalFrame(nullptr);
     nebis::Drivers drivers;
     nebis::c::add_host_drivers(drivers, {std::make_shared<nebis::c::Host>(host)});
@@ -75,7 +78,7 @@ public:
     std::shared_ptr<Store> make() {
         if (made_++ == 0) {
             const std::string address = name_ == "h2" ? "" : nebis::test::Server::shared(name_).address();
-            drivers_ = java_drivers("datasources.primary", "resuming-sql", name_, address);
+            drivers_ = java_drivers("datasources.primary", name_, address);
         }
         const std::string table = "case_" + std::to_string(made_);
         auto store = open(table);
@@ -141,8 +144,8 @@ private:
             servers.try_emplace(kind_, kind_, true).first->second.address(single ? "" : kind_ + "-1");
         const std::string topology = single ? "single" : kind_.substr(kind_.find('-') + 1);
         if (made_++ == 0) {
-            locks_ = java_drivers("lock", "redis", client_ + " " + topology + " lock", address);
-            stores_ = java_drivers("datasources.primary", "redis", client_ + " " + topology + " store", address);
+            locks_ = java_drivers("lock", client_ + " " + topology + " lock", address);
+            stores_ = java_drivers("datasources.primary", client_ + " " + topology + " store", address);
         }
         return {name,
                 "records",
@@ -209,7 +212,7 @@ protected:
     const nebis::Owner owner{{'o', 'w', 'n', 'e', 'r'}};
     nebis::test::Server server{"redis", true};
     nebis::faultproxy::FaultProxy proxy{server.port()};
-    nebis::Drivers drivers = java_drivers("lock", "redis", GetParam() + " single lock", server.address());
+    nebis::Drivers drivers = java_drivers("lock", GetParam() + " single lock", server.address());
     std::shared_ptr<nebis::Gate> gate =
         drivers.gates.at("redis")({"lock", "", {{"address", proxy.address()}, {"connect-timeout-millis", "60000"}}})
             .value();

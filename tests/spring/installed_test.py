@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Installs the starter, and runs a project outside the checkout on it.
 
-Usage: tools/servers run --strict postgres redis -- installed_test.py LIBNEBIS_JNI.SO NEBIS
+Usage: tools/servers run --strict postgres redis -- installed_test.py LIBNEBIS.SO NEBIS
 """
 import contextlib
 import json
@@ -25,7 +25,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tools"))
 from packages.starter import share_downloads
 
 ROOT = Path(__file__).resolve().parents[2]
-LIBRARY = Path(sys.argv.pop(1)).resolve()
+LIBRARY = Path(sys.argv.pop(1)).absolute()
 NEBIS = Path(sys.argv.pop(1)).resolve()
 BOOT_3 = "3.5.16"
 BOOT_4 = re.search(r"<version>(.+)</version>", (ROOT / "bindings/java/pom.xml").read_text())[1]
@@ -35,7 +35,7 @@ OLDEST_ROCKETMQ, NEWEST_ROCKETMQ = "2.2.3", "2.3.6"
 VERSIONS = ((OLDEST_BOOT, BOOT_3, "4.0.11", "4.1.4", BOOT_4) if os.environ.get("NEBIS_ALL_BOOT_VERSIONS")
             else (BOOT_3, BOOT_4))
 SHARDED = f"{BOOT_3}-sharded"
-# Each jar's manifest must permit JNI.
+# Each jar's manifest must permit native access.
 JAVA = ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xshare:auto", "-Xmx384m",
         "--illegal-native-access=deny"]
 PATIENCE = 180

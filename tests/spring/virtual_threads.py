@@ -3,7 +3,7 @@
 """Runs the JUnit tests of virtual threads with two carriers.
 
 The classes must be compiled, as by `tools/maven test-compile`.
-Usage: tools/servers run --strict postgres -- virtual_threads.py LIBNEBIS_JNI.SO
+Usage: tools/servers run --strict postgres -- virtual_threads.py LIBNEBIS.SO
 """
 import subprocess
 import sys

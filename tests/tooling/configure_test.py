@@ -101,7 +101,7 @@ class Configure(unittest.TestCase):
 
     def test_the_second_installation_runs_the_same_commands_after_ccache_has_arrived(self):
         def compilations():
-            commands = subprocess.check_output(["ninja", "-C", self.build, "-t", "commands", "nebis_jni"], text=True)
+            commands = subprocess.check_output(["ninja", "-C", self.build, "-t", "commands", "nebis_c"], text=True)
             return {command for command in commands.splitlines() if " -c " in command}
 
         self.configure("install-spring")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Checks that a library needs only its operating system, and exports exactly the C API and the JNI functions."""
+"""Checks that a library needs only its operating system, and exports exactly the C API."""
 import re
 from pathlib import Path
 
@@ -31,10 +31,7 @@ def exports_of(target: Target, library: Path) -> set[str]:
 
 
 def expected_exports() -> set[str]:
-    names = set(re.findall(r"(nebis_\w+);", (ROOT / "bindings/c/exports.map").read_text()))
-    for source in (ROOT / "bindings/java/jni").rglob("*.cpp"):
-        names.update(re.findall(r"\b(Java_io_nebis_jni_\w+)\(", source.read_text()))
-    return names
+    return set(re.findall(r"(nebis_\w+);", (ROOT / "bindings/c/exports.map").read_text()))
 
 
 def newer_glibc_symbols(library: Path) -> set[str]:

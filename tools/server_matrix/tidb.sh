@@ -10,4 +10,4 @@ run_tests "TiDB 8.4 through Connector/J" NEBIS_BRIDGE_SERVERS=tidb -- -R '^bridg
 run_command "TiDB 8.4, the nebis program" python3 "$root/tests/integration/plain_sql/tidb_program.py" "$build/bin/nebis"
 run_command "TiDB 8.4, claim: inside from Spring" "$root/tools/servers" run --strict tidb -- \
     "$root/tools/maven" --projects transaction-tests --also-make test -Dtest=TidbInside \
-    -Dsurefire.failIfNoSpecifiedTests=false "-Dnebis.library.path=$(realpath "$build")/lib/libnebis_jni.so"
+    -Dsurefire.failIfNoSpecifiedTests=false "-Dnebis.library.path=$(realpath "$build")/lib/libnebis.so"

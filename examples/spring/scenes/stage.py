@@ -27,7 +27,7 @@ class SceneError(Exception):
 
 @dataclass(frozen=True)
 class Options:
-    library: Path  # libnebis_jni.so
+    library: Path  # libnebis.so
     nebis: Path  # the `nebis` program
     logs: Path
     short: bool

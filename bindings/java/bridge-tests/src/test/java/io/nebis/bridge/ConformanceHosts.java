@@ -10,8 +10,12 @@ import java.sql.SQLException;
 final class ConformanceHosts {
     private ConformanceHosts() { }
 
+    static long describe(String section, String server, String address) throws SQLException {
+        return create(server, address).describe(section);
+    }
+
     /** PostgreSQL's connections are borrowed from a pool, and the others are opened beside one. */
-    static Host create(String server, String address) throws SQLException {
+    private static Host create(String server, String address) throws SQLException {
         if (server.matches("(lettuce|jedis) .*")) {
             String[] words = server.split(" ");
             return RedisHosts.create(words[0], words[1], words[2], address);

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.nebis.engine.foreign.NativeException;
 import io.nebis.engine.foreign.Status;
+import io.nebis.jni.Certainty;
 import io.nebis.jni.Header;
 import io.nebis.jni.Response;
 import java.time.Duration;
@@ -18,6 +19,8 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class NativeEngineTest {
@@ -89,6 +92,44 @@ class NativeEngineTest {
             assertThatThrownBy(() -> engine.register("pay\0other", List.of()))
                     .isInstanceOf(IllegalArgumentException.class);
             assertThat(engine.nextQuestion(0)).isNull();
+        }
+    }
+
+    @Test
+    void eachVirtualThreadGetsItsOwnError() throws Exception {
+        try (NativeEngine engine = open(); ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            NativeOperation pay = pay(engine);
+            List<Future<?>> users = IntStream.range(0, 2000).<Future<?>>mapToObj(i -> threads.submit(() ->
+                    assertThatThrownBy(() -> pay.setting("no-" + i + "-key")).hasMessageContaining("no-" + i + "-key")))
+                    .toList();
+            for (Future<?> user : users) {
+                user.get();
+            }
+        }
+    }
+
+    private static NativeOperation asking(NativeEngine engine, Supplier<Result> finding) {
+        NativeOperation pay = engine.register("pay", List.of("own-key=test", "on-unknown=ask"), new NativeResolver() {
+            @Override
+            protected Result resolve(Question question) {
+                return finding.get();
+            }
+        });
+        try (NativeCall call = pay.begin(new Request().key("a"))) {
+            call.finish(Result.failed(Certainty.UNKNOWN, "no answer"));
+        }
+        return pay;
+    }
+
+    @Test
+    void aResolversErrorLeavesTheRecordUnknown() {
+        AtomicInteger questions = new AtomicInteger();
+        try (NativeEngine engine = open(); NativeCall retry = asking(engine, () -> {
+            questions.incrementAndGet();
+            throw new OutOfMemoryError();
+        }).begin(new Request().key("a"))) {
+            assertThat(retry.answer().outcome()).isEqualTo(Outcome.UNKNOWN);
+            assertThat(questions).hasPositiveValue();
         }
     }
 

@@ -3,6 +3,7 @@ package io.nebis.engine.library;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.contentOf;
 
 import java.io.IOException;
 import java.net.URL;
@@ -28,7 +29,7 @@ class NativeLibraryTest {
     private Path folder;
     @TempDir
     private Path jar;
-    private Predicate<String> linkable = file -> true;
+    private Predicate<Path> linkable = file -> true;
     private Path linked;
 
     /** Adds a library whose content is its name. */
@@ -45,7 +46,7 @@ class NativeLibraryTest {
         try (URLClassLoader loader = new URLClassLoader(new URL[] {jar.toUri().toURL()}, null)) {
             return NativeLibrary.loadBundled(loader, platform, Stream.of(parents).map(String::valueOf).toList(),
                     file -> {
-                        if (!linkable.test(file)) {
+                        if (!linkable.test(Path.of(file))) {
                             throw new UnsatisfiedLinkError("GLIBC_2.34 not found");
                         }
                         linked = Path.of(file);
@@ -55,13 +56,13 @@ class NativeLibraryTest {
 
     @BeforeEach
     void bundleBothLinuxLibraries() throws Exception {
-        bundle("linux-x86_64/libnebis_jni.so");
+        bundle("linux-x86_64/libnebis.so");
         bundle("portable/linux-x86_64/libnebis.so");
     }
 
     @ParameterizedTest
     @CsvSource(textBlock = """
-            Linux, amd64, /usr/lib/x86_64-linux-gnu/libc.so.6, linux-x86_64/libnebis_jni.so
+            Linux, amd64, /usr/lib/x86_64-linux-gnu/libc.so.6, linux-x86_64/libnebis.so
             Linux, aarch64, /usr/lib64/libc-2.28.so, portable/linux-aarch64/libnebis.so
             Linux, amd64, /lib/ld-musl-x86_64.so.1, portable/linux-musl-x86_64/libnebis.so
             Linux, aarch64, /usr/lib/aarch64-linux-musl/libc.so, portable/linux-musl-aarch64/libnebis.so
@@ -77,7 +78,7 @@ class NativeLibraryTest {
 
     @Test
     void anOldGlibcGetsThePortableLibrary() throws IOException {
-        linkable = file -> !file.endsWith(NativeLibrary.FILE);
+        linkable = file -> contentOf(file.toFile()).startsWith("portable/");
         assertThat(load(LINUX, folder)).contains("its portable library for linux-x86_64", "GLIBC_2.34");
         assertThat(folder.toFile().listFiles()).containsExactly(linked.getParent().toFile());
     }
@@ -103,19 +104,17 @@ class NativeLibraryTest {
     void aPathNamesTheFileOrItsFolder() throws IOException {
         assertThatThrownBy(() -> NativeLibrary.named(folder.toString(), LINUX))
                 .hasMessageContainingAll("nebis.library.path", "does not exist");
-        for (String name : new String[] {LINUX.portableFile(), NativeLibrary.FILE}) {
-            Path file = Files.createFile(folder.resolve(name));
-            assertThat(NativeLibrary.named(folder.toString(), LINUX)).isEqualTo(file)
-                    .isEqualTo(NativeLibrary.named(file.toString(), LINUX));
-        }
+        Path file = Files.createFile(folder.resolve("libnebis.so"));
+        assertThat(NativeLibrary.named(folder.toString(), LINUX)).isEqualTo(file)
+                .isEqualTo(NativeLibrary.named(file.toString(), LINUX));
     }
 
     @Test
     void extractsPrivatelyIntoTheFirstUsableFolder() throws IOException {
         Path unusable = Files.createFile(folder.resolve("file"));
-        linkable = file -> !file.contains("forbidden");
+        linkable = file -> !file.toString().contains("forbidden");
         load(LINUX, unusable, "not encodable \ud800", folder.resolve("forbidden"), folder.resolve("my cache"));
-        assertThat(linked).startsWith(folder.resolve("my cache")).hasFileName(NativeLibrary.FILE);
+        assertThat(linked).startsWith(folder.resolve("my cache")).hasContent("linux-x86_64/libnebis.so");
         assertThat(Files.getPosixFilePermissions(linked.getParent()))
                 .isEqualTo(PosixFilePermissions.fromString("rwx------"));
         assertThatThrownBy(() -> load(LINUX, unusable))
@@ -148,7 +147,7 @@ class NativeLibraryTest {
 
     @Test
     void refusesADamagedLibrary() throws IOException {
-        Files.writeString(jar.resolve(BundledLibrary.ROOT + "linux-x86_64/libnebis_jni.so"), "filtered");
+        Files.writeString(jar.resolve(BundledLibrary.ROOT + "linux-x86_64/libnebis.so"), "filtered");
         assertThatThrownBy(() -> load(LINUX, folder)).hasMessageContaining("damaged");
         assertThat(folder).isEmptyDirectory();
     }

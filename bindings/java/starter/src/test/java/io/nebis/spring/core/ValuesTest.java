@@ -178,7 +178,7 @@ class ValuesTest {
     void anotherJvmGetsTheDeclaredTypes(@TempDir Path folder) throws IOException, InterruptedException {
         Path output = folder.resolve("output");
         Process first = new ProcessBuilder(Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx384m", "-Xcheck:jni",
+                "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx384m",
                 "-Dnebis.library.path=" + System.getProperty("nebis.library.path"),
                 "-cp", System.getProperty("java.class.path"), getClass().getName(), folder.toString())
                 .redirectErrorStream(true).redirectOutput(output.toFile()).start();
