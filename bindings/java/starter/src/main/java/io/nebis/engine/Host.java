@@ -2,6 +2,7 @@
 package io.nebis.engine;
 
 import io.nebis.engine.foreign.Callbacks;
+import io.nebis.engine.foreign.StackRoom;
 import io.nebis.engine.foreign.Struct;
 import io.nebis.engine.library.NativeLibrary;
 
@@ -15,6 +16,7 @@ public abstract class Host implements AutoCloseable {
     /** Returns the address of a nebis_host_section, which stays valid until an engine releases it. */
     public final long describe(String section) {
         NativeLibrary.load();
+        StackRoom.requireFromNowOn();
         return Callbacks.host(section, this::addFunctions).address();
     }
 

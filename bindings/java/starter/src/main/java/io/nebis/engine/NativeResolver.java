@@ -5,6 +5,7 @@ import io.nebis.engine.foreign.Api;
 import io.nebis.engine.foreign.Callback;
 import io.nebis.engine.foreign.Callbacks;
 import io.nebis.engine.foreign.Layout;
+import io.nebis.engine.foreign.StackRoom;
 import io.nebis.engine.foreign.Struct;
 import io.nebis.jni.Header;
 import java.util.List;
@@ -20,6 +21,7 @@ public abstract class NativeResolver {
 
     /** After a failure, the record stays UNKNOWN. */
     final long addTo(Callbacks callbacks) {
+        StackRoom.requireFromNowOn();
         return callbacks.add(Callback.RESOLVER, in -> {
             Struct question = Layout.QUESTION.at(in[1]);
             Struct retry = question.follow("request", Layout.REQUEST);

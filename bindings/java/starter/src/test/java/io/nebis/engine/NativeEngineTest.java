@@ -98,9 +98,8 @@ class NativeEngineTest {
     @Test
     void eachVirtualThreadGetsItsOwnError() throws Exception {
         try (NativeEngine engine = open(); ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            NativeOperation pay = pay(engine);
             List<Future<?>> users = IntStream.range(0, 2000).<Future<?>>mapToObj(i -> threads.submit(() ->
-                    assertThatThrownBy(() -> pay.setting("no-" + i + "-key")).hasMessageContaining("no-" + i + "-key")))
+                    assertThatThrownBy(() -> engine.storeLocation("db" + i + "x")).hasMessageContaining("db" + i + "x")))
                     .toList();
             for (Future<?> user : users) {
                 user.get();
@@ -130,6 +129,29 @@ class NativeEngineTest {
         }).begin(new Request().key("a"))) {
             assertThat(retry.answer().outcome()).isEqualTo(Outcome.UNKNOWN);
             assertThat(questions).hasPositiveValue();
+        }
+    }
+
+    private static void retryForever(NativeOperation pay, int number) {
+        try (NativeCall call = pay.begin(new Request().key("k" + number))) {
+            call.finish(Result.failed(Certainty.UNKNOWN, "no answer"));
+        }
+        pay.begin(new Request().key("k" + number)).close();
+        retryForever(pay, number + 1);
+    }
+
+    @Test
+    void aRunawayRecursionDoesNotEndTheJvm() {
+        AtomicInteger questions = new AtomicInteger();
+        try (NativeEngine engine = open()) {
+            NativeOperation pay = asking(engine, () -> {
+                questions.incrementAndGet();
+                return null;
+            });
+            assertThatThrownBy(() -> CompletableFuture.runAsync(() -> retryForever(pay, 0),
+                    Thread.ofPlatform().stackSize(256 * 1024)::start).join())
+                    .hasCauseInstanceOf(StackOverflowError.class);
+            assertThat(questions).hasValueGreaterThan(100);
         }
     }
 

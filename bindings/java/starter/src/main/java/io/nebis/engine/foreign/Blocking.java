@@ -27,6 +27,7 @@ public final class Blocking {
     /** Like {@link #call}, for a function that starts a request. */
     public static <T> T claim(Supplier<T> function) {
         if (!Thread.currentThread().isVirtual()) {
+            StackRoom.check();
             return function.get();
         }
         CLAIMS.acquireUninterruptibly();
