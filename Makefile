@@ -228,7 +228,7 @@ torture: deps  ## Kill and pause the order service under load, then audit it (ST
 
 torture-upgrade: deps  ## Run the torture on PostgreSQL during an upgrade from release 0.8.0 and a rollback
 	$(call BUILD,release) --target nebis-torture nebis
-	JOBS=$(JOBS) tests/compat/mixed-fleet build/release $(or $(FROM),dfcb3cc6) $(ARGS)
+	JOBS=$(JOBS) tests/compat/mixed-fleet build/release $(or $(FROM),39c54453) $(ARGS)
 
 torture-matrix: deps  ## Run the torture for every store, lock service and kind of fault (ARGS='--cycles 1 --store mysql')
 	$(call BUILD,release) --target nebis-torture

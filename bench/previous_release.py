@@ -8,9 +8,8 @@ from pathlib import Path
 
 from results import BenchError
 
-VERSION = "0.8.0"
-COMMIT = "dfcb3cc6"
-DEFAULTS = "0.7"  # gives that release the rules of this build; its own C++ benchmarks set it too
+VERSION = "0.9.0"
+COMMIT = "39c54453"
 
 ROOT = Path(__file__).resolve().parents[1]
 TREE = ROOT / f"build/previous-{COMMIT}"  # shared with tests/compat/mixed-fleet

@@ -26,7 +26,7 @@ namespace nebis::app {
 namespace {
 
 struct GatewayFlags : ConfigFlags {
-    std::string listen, admin, defaults;
+    std::string listen, admin;
     std::vector<std::string> upstreams;
     bool demo = false, test = false;
 
@@ -35,7 +35,6 @@ struct GatewayFlags : ConfigFlags {
         const auto set = [&](const std::string& key, const std::string& value) {
             if (!value.empty()) options.sets.push_back(key + "=" + value);
         };
-        set("defaults", defaults);
         set("gateway.listen", listen);
         set("gateway.admin", admin);
         set("gateway.upstream", upstreams.empty() ? "" : "[" + CLI::detail::join(upstreams, ",") + "]");
@@ -261,7 +260,6 @@ void add_gateway(CLI::App& app, ExitCode& code) {
     command->add_option("--listen", flags->listen, "The address for clients (default: 127.0.0.1:8080)");
     auto* upstream = command->add_option("--upstream", flags->upstreams, "The service's URL; repeat it for several");
     command->add_option("--data", flags->data, "The SQLite file, created if missing (default: nebis.db)");
-    command->add_option("--defaults", flags->defaults, "Has no effect; only 0.7 is accepted");
     command->add_option("--admin", flags->admin, "The address of the dashboard, /healthz, /livez and /metrics");
     command->add_option("--config", flags->config, "A configuration file, for routes, callers and other stores");
     add_set_flag(*command, *flags);

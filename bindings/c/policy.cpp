@@ -55,7 +55,6 @@ constexpr auto copy_key_rule = copy_field<&Policy::key, &Parsed::key>;
 constexpr auto copy_retention = copy_field<&Policy::retention, &Parsed::retention>;
 
 constexpr std::array policy_keys = std::to_array<PolicyKey>({
-    {"defaults", copy_field<&Policy::defaults, &Parsed::defaults_version>},
     {"key-expression", copy_key_rule},
     {"key-from-header", copy_key_rule},
     {"key-from-token", copy_key_rule},

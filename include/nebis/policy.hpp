@@ -93,9 +93,6 @@ enum class UndoExtent : std::uint8_t {
     part,      ///< it is owed once it has been called, and neither clears the effect nor replaces another undo step
 };
 
-/// The value of `defaults`, which has no effect.
-enum class DefaultsVersion : std::uint8_t { v0_7 };
-
 /// Where the idempotency key comes from. A string converts to a key expression, such as "#order.id".
 class KeyRule {
 public:
@@ -230,8 +227,6 @@ struct Policy {
     /// Describes how an adapter finds the principal, such as "jwt". It is part of the key rule that the store records,
     /// because another method gives old requests new keys.
     std::string caller_rule = {};
-    /// Has no effect.
-    Choice<DefaultsVersion> defaults = {};
     /// Earlier names of this operation, whose records still answer retries.
     Choice<std::vector<std::string>> previous_names = {};
     /// Set by the C API for "request-forms=true".

@@ -56,7 +56,6 @@ const DrawnSetting* find(std::string_view path) {
 std::span<const LeftAlone> settings_left_alone() {
     static const std::vector<LeftAlone> all{
         {{"enabled", "enforcement"}, "what runs unprotected on purpose can't be judged"},
-        {{"defaults", "request-hash-scheme"}, "their only value has no effect"},
         {{"profile"}, "a set of defaults: each of them is drawn by itself"},
         {{"mode", "claim", "on-unknown", "outcome-resolver", "transaction-hooks"},
          "the workload says it in its policy"},

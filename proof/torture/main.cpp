@@ -20,19 +20,16 @@ constexpr int cycles_per_round = 10;
 struct Options {
     int cycles = 0;
     std::string claim = "both";
-    std::string upgrade_from;  ///< the nebis-torture-service of release 0.8.0
-    bool mixed_defaults = false;
+    std::string upgrade_from;  ///< the nebis-torture-service of release 0.9.0
     TrialOptions trial;
 };
 
 /// What the two instances run in each round: an upgrade, a rollback, and a second upgrade in the other order.
 std::vector<std::array<Release, 2>> upgrade_stages(const Options& options) {
     if (options.upgrade_from.empty()) return {};
-    const Release first{options.upgrade_from, {"--set", "defaults=0.7"}};
-    const Release second{options.upgrade_from, {"--set", options.mixed_defaults ? "defaults=0.2" : "defaults=0.7"}};
-    const Release current;
-    return {{first, second}, {current, second}, {current, current}, {first, current},
-            {first, second}, {first, current},  {current, current}};
+    const Release old{options.upgrade_from}, current;
+    return {{old, old}, {current, old}, {current, current}, {old, current},
+            {old, old}, {old, current}, {current, current}};
 }
 
 class Torture {
@@ -199,12 +196,9 @@ int main(int argc, char** argv) {
                  "the gateways' service writes receipts, and no record may stay unknown")
         ->needs("--gateway");
     app.add_option("--upgrade-from", options.upgrade_from,
-                   "start with this nebis-torture-service of release 0.8.0; upgrade, roll back and upgrade again")
+                   "start with this nebis-torture-service of release 0.9.0; upgrade, roll back and upgrade again")
         ->check(CLI::ExistingFile)
         ->excludes("--cycles", "--short");
-    app.add_flag("--mixed-defaults", options.mixed_defaults,
-                 "one instance of that release has `defaults: 0.2` instead of 0.7, and all have `scope: public`")
-        ->needs("--upgrade-from");
     app.add_flag("--straw-man", straw_man, "torture the article's algorithm, to prove that this torture bites");
     app.add_flag(
         "--unprotected", trial.convict,
@@ -222,9 +216,6 @@ int main(int argc, char** argv) {
     trial.chaos.services.gateway = gateway;
     if (trial.convict) trial.chaos.services.more = {"--set", "enforcement=off"};
     if (short_run) options.cycles = 30;
-    // Those defaults bind a response to nobody, so with another scope this build would refuse to replay it.
-    if (options.mixed_defaults)
-        trial.chaos.services.more.insert(trial.chaos.services.more.end(), {"--set", "scope=public"});
     if (!options.upgrade_from.empty())
         options.cycles =
             static_cast<int>(nebis::torture::upgrade_stages(options).size()) * nebis::torture::cycles_per_round;

@@ -51,10 +51,7 @@ Handler never_rejecting(const Handler& handler) {
 
 /// For a record without a body of the user's, which can always be written again.
 Policy bookkeeping_policy(const Policy& policy) {
-    return {.operation = policy.operation,
-            .on_unknown = OnUnknown::retry,
-            .budget = policy.budget,
-            .defaults = policy.defaults};
+    return {.operation = policy.operation, .on_unknown = OnUnknown::retry, .budget = policy.budget};
 }
 
 Result<Phase> open_phase(const Engine& engine, const Policy& common, std::string_view suffix,

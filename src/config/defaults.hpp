@@ -36,7 +36,6 @@ inline constexpr std::chrono::milliseconds default_budget{3'000};
 /// The resolved settings of one operation.
 struct OperationSettings {
     std::string operation;
-    DefaultsVersion defaults_version = DefaultsVersion::v0_7;  ///< only checked
     Profile profile = Profile::strict;
     bool enabled = true;
     Enforcement enforcement = Enforcement::enforce;  ///< also `off` if `enabled` is false

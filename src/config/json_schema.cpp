@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/number.hpp"
 #include "config/declared_keys.hpp"
 #include "config/input/value_spellings.hpp"
 #include "config/key_names.hpp"
@@ -31,16 +30,6 @@ json::object placeholder_schema() { return {{"type", "string"}, {"pattern", "\\$
 // Numbers and flags may also be written as text: with a unit, in quotes or as a placeholder.
 json::array or_text(const char* type) { return json::array{type, "string"}; }
 
-// A version may be written as a number, with a patch level, or with a leading "v".
-void add_version_spellings(json::array& forms, const Row& row) {
-    for (const auto choice : row.choices) {
-        std::string pattern(choice);
-        pattern.replace(pattern.find('.'), 1, "\\.");
-        forms.push_back(json::object{{"const", base::parse_number<double>(choice).value_or(0)}});
-        forms.push_back(json::object{{"type", "string"}, {"pattern", "^v?" + pattern + "(\\.[0-9]+)?$"}});
-    }
-}
-
 json::value of_row(const Row& row, Settings& defaults) {
     json::object out;
     out["description"] = json::string(row.about);
@@ -58,7 +47,6 @@ json::value of_row(const Row& row, Settings& defaults) {
             json::array choices;
             for (const auto choice : row.choices) choices.push_back(chosen(choice));
             out["anyOf"] = json::array{json::object{{"enum", std::move(choices)}}, placeholder_schema()};
-            if (is_version(row)) add_version_spellings(out["anyOf"].as_array(), row);
             break;
         }
         case Kind::text:
@@ -195,8 +183,6 @@ std::string json_schema(const Drivers& drivers) {
     json::object root{{"$schema", "https://json-schema.org/draft/2020-12/schema"}, {"title", "Nebis configuration"}};
     root["type"] = json::array{"object", "null"};
     root["properties"] = json::object{{"nebis", root_section(false)}, {"forgeadmin", root_section(true)}};
-    root["properties"].at("nebis").at("properties").as_object()["defaults"] =
-        json::object{{"$ref", "#/$defs/settings/properties/defaults"}};
     root["$defs"] = json::object{{"settings", Maker(drivers).of_slot(KeyTree(&drivers).root(), "")}};
     std::string out;
     print_json(out, root, 0);

@@ -136,7 +136,7 @@ std::string yaml_scalar(std::string_view text) {
 std::string yaml_text(const Row& row, const Value& value) {
     if (row.kind == Kind::secret) return "\"********\"";
     if (!value.list && value.items.empty()) return "";
-    if (row.kind == Kind::flag || (row.kind == Kind::choice && !is_version(row))) return value.items[0];
+    if (row.kind == Kind::flag || row.kind == Kind::choice) return value.items[0];
     if (!value.list) return yaml_scalar(value.items[0]);
     std::string out = "[";
     for (const auto& item : value.items) out += (out.size() > 1 ? ", " : "") + yaml_scalar(item);

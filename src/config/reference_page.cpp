@@ -20,7 +20,7 @@ struct Section {
 };
 
 constexpr std::array sections{
-    Section{"Every operation", "defaults", ""},
+    Section{"Every operation", "profile", ""},
     Section{"Identifying a request", "key-expression",
             "Set at most one key source in each section: `key-expression`, `key-from-header` or one of their "
             "alternatives."},
@@ -122,7 +122,6 @@ leading zero, and unquoted strings that some parsers read as another type (`no`,
 | size | a number of bytes; or `64KiB`, `1MiB`, `1GiB`. `KB`, `MB` and `GB` are also powers of 1024 |
 | flag | `true`, `yes`, `on`; `false`, `no`, `off`; in any case |
 | choice | in any case, with `_` or `-` |
-| `defaults` | `"0.7"`, `0.7`, `0.7.0`, `v0.7`. This key may also be directly under `nebis:` |
 
 **Placeholders** in the file's values are filled from the environment. Values of variables and of `--set` are used literally. Inside `{ }` and
 `[ ]`, YAML needs quotes around a placeholder. For a list, one variable may hold `a,b`.

@@ -83,8 +83,7 @@ struct Settings {
     std::map<std::string, DataSource> locks;  ///< additional lock services, selected by `lock-name`
     std::string key_prefix;                   ///< prefix of every name in a shared lock service
     bool key_rule_guard = true;
-    bool is_trial = false;                  ///< set by `open_trial_engine`: no earlier release has had its requests
-    unsigned char request_hash_scheme = 0;  ///< only checked
+    bool is_trial = false;  ///< set by `open_trial_engine`: no earlier release has had its requests
     SchedulerSettings scheduler;
     LimitSettings limits;
     BreakerSettings breaker;

@@ -202,8 +202,6 @@ std::optional<Complaint> assign(const Row& row, Target target, const Value& valu
                 return Complaint{in_quotes(item) + " is neither true nor false", "write true or false"};
         } else if (row.kind == Kind::choice) {
             if (std::ranges::find(row.choices, item) == row.choices.end()) {
-                if (auto complaint = row.check ? row.check(item) : std::nullopt)
-                    return Complaint{in_quotes(item) + " " + complaint->what, complaint->hint};
                 auto hint = "one of: " + type_text(row);
                 if (const auto near = nearest(item, row.choices))
                     hint = "did you mean '" + std::string(*near) + "'? " + hint;

@@ -130,17 +130,6 @@ std::optional<Complaint> check_url(std::string_view text) {
     return plain("is not a valid URL", "write https://… with special characters percent-encoded");
 }
 
-std::optional<Complaint> check_defaults_version(std::string_view) {
-    return Complaint{"is not supported, because Nebis has one set of rules",
-                     "remove `defaults`; if the service has run with a value below 0.7, first follow the steps under "
-                     "\"Defaults\" in docs/operate/upgrade.md"};
-}
-
-std::optional<Complaint> check_hash_scheme(std::string_view) {
-    return Complaint{"is not a scheme that Nebis writes",
-                     "remove `request-hash-scheme`; records of every scheme still answer. See docs/operate/upgrade.md"};
-}
-
 std::optional<Complaint> check_time_zone(std::string_view text) {
     if (TimeZone::parse(text)) return std::nullopt;
     return Complaint{

@@ -22,9 +22,6 @@ std::optional<Complaint> check_listen(std::string_view text);
 std::optional<Complaint> check_url(std::string_view text);
 std::optional<Complaint> check_cron(std::string_view text);
 std::optional<Complaint> check_time_zone(std::string_view text);
-/// These two explain a value that is not among the choices.
-std::optional<Complaint> check_defaults_version(std::string_view text);
-std::optional<Complaint> check_hash_scheme(std::string_view text);
 std::optional<Complaint> check_key_prefix(std::string_view text);
 std::optional<Complaint> check_key_expression(std::string_view text);
 std::optional<Complaint> check_digest_start(std::string_view text);

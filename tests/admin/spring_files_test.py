@@ -27,7 +27,6 @@ spring:
       host: cache
       database: 3
       password:
-nebis.defaults: 0.7
 nebis.idempotent:
   tableName: shop_records
   datasources.primary.createSchema: true
@@ -58,7 +57,7 @@ class SpringFiles(unittest.TestCase):
     def test_dynamic_primary_and_redis(self) -> None:
         self.write(DYNAMIC)
         shown = self.shows("primary.address: db1:3306", "primary.username: shop",
-                           "lock.address: cache:6379", "lock.database: 3", "table-name: shop_records", "defaults: 0.7")
+                           "lock.address: cache:6379", "lock.database: 3", "table-name: shop_records")
         self.assertNotRegex(shown, "warning|123456")
         self.shows("primary.address: db3:3306", "lock.address: other:6379", "table-name: t2",
                    SHOP_DB="db3", SPRING_DATA_REDIS_HOST="other", NEBIS_IDEMPOTENT_TABLENAME="t2")

@@ -185,13 +185,10 @@ TEST(CEngine, a_wrong_setting_is_named_with_its_remedy) {
     EXPECT_THAT(error_of([&] { program.add({"mode=mark"}); }), HasSubstr("already registered with other settings"));
 }
 
-TEST(CEngine, defaults_0_7_is_accepted_and_a_lower_value_is_refused) {
-    const Program program("defaults: '0.7'");
-    EXPECT_TRUE(runs(begin(program.add({"defaults=0.7.0"}), "1")));
-    const auto names_the_upgrade = testing::AllOf(HasSubstr("defaults"), HasSubstr("docs/operate/upgrade.md"));
-    EXPECT_THAT(error_of([&] { program.add({"defaults=0.6"}, "refund"); }),
-                testing::AllOf(names_the_upgrade, HasSubstr("refund")));
-    EXPECT_THAT(error_of([] { Program("defaults: '0.6'"); }), names_the_upgrade);
+TEST(CEngine, the_setting_defaults_is_refused) {
+    const Program program("");
+    EXPECT_THAT(error_of([&] { program.add({"defaults=0.7"}); }), HasSubstr("defaults"));
+    EXPECT_THAT(error_of([] { Program("defaults: '0.7'"); }), HasSubstr("defaults"));
 }
 
 TEST(CEngine, a_token_belongs_to_its_operation_and_caller) {

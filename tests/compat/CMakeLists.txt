@@ -10,9 +10,9 @@ nebis_program(compat_user_0_9 SOURCES 0.9.0/user.cpp LINK Nebis::starter Nebis::
 set(compat_users compat_user_0_1 compat_user_0_2 compat_user_0_3 compat_user_0_4 compat_user_0_5 compat_user_0_6 compat_user_0_7
                  compat_user_0_8 compat_user_0_9)
 # The previous release's source is frozen, so a new warning in it cannot be fixed.
-target_compile_options(compat_user_0_8 PRIVATE -w)
-# These must compile with only the headers that they include.
-set_target_properties(compat_user_0_8 compat_user_0_9 PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
+target_compile_options(compat_user_0_9 PRIVATE -w)
+# It must compile with only the headers that it includes.
+set_target_properties(compat_user_0_9 PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
 
 # A run also uses the programs of all earlier releases.
 function(nebis_compat_test release part)
@@ -41,8 +41,6 @@ if(NEBIS_BUILD_APPS)
 endif()
 
 if(TARGET nebis_c AND NOT NEBIS_SANITIZE)
-    nebis_script_test(compat.0.8.0.c COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/run-c" $<TARGET_FILE_DIR:nebis_c> 0.8.0
-                      NEEDS nebis_c LABELS integration)
     nebis_script_test(compat.0.9.0.c COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/run-c" $<TARGET_FILE_DIR:nebis_c> 0.9.0
                       NEEDS nebis_c LABELS integration)
 endif()

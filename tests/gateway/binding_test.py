@@ -128,13 +128,6 @@ class Binding(GatewayTest):
             self.assert_problem(self.post(key), 409, "other-credential")
         self.assert_runs(0)
 
-    def test_a_hash_scheme_below_4_stops_the_start(self) -> None:
-        for scheme in 1, 2, 3:
-            self.configure(top={"request_hash_scheme": scheme})
-            refused = self.run_program(NEBIS, "gateway", "--config", "nebis.yaml")
-            self.assertEqual(refused.returncode, 5, refused.stderr)
-            self.assertRegex(refused.stderr, "(?s)request-hash-scheme.*docs/operate/upgrade.md")
-
 
 if __name__ == "__main__":
     main()

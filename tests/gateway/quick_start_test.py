@@ -54,49 +54,29 @@ class QuickStart(GatewayTest):
         self.assertEqual({response.body for response in responses if not response.problem}, {b'{"run": 1}'})
         self.assert_runs(1)
 
-    def test_defaults_0_7_are_accepted(self):
-        listen = ("--listen", "127.0.0.1:0", "--upstream", self.service.url)
-        starts = {"flag": lambda: self.quick("--defaults", "0.7"),
-                  "variable": lambda: self.launch(*listen, environment={"NEBIS__IDEMPOTENT__DEFAULTS": "0.7"}),
-                  "file": lambda: self.start(top={"defaults": 0.7}),
-                  "route": lambda: self.start(routes={"orders": route(defaults="0.7")})}
-        for key, start in starts.items():
-            with self.subTest(key):
-                start()
-                first = self.assert_fresh(self.post(key))
-                self.assert_replay(self.post(key), first)
-                self.gateway.stop()
-                self.assertNotIn("defaults", self.gateway.log())
-
     def assert_refused(self, place, *command):
         result = self.run_program(*command)
         self.assertEqual(result.returncode, 5, result.stderr)
-        for text in "defaults", place, "docs/operate/upgrade.md":
+        for text in "unknown", place:
             self.assertRegex(result.stderr, text)
 
-    def test_lower_defaults_stop_the_start(self):
+    def test_defaults_stop_the_start(self):
         demo = (NEBIS, "gateway", "--demo", "--listen", "127.0.0.1:0")
-        for version in "0.2", "0.3", "0.4", "0.5", "0.6":
-            self.assert_refused("--(set )?defaults", *demo, "--defaults", version)
-        self.assert_refused("NEBIS__IDEMPOTENT__DEFAULTS", "env", "NEBIS__IDEMPOTENT__DEFAULTS=0.6", *demo)
-        for place, settings in ((r"nebis.yaml:\d+:\d+: defaults", {"top": {"defaults": 0.6}}),
-                                (r"nebis.yaml:\d+:\d+: .*orders.defaults",
-                                 {"routes": {"orders": route(defaults="0.6")}})):
+        self.assertNotEqual(self.run_program(*demo, "--defaults", "0.7").returncode, 0)
+        self.assert_refused("NEBIS__IDEMPOTENT__DEFAULTS", "env", "NEBIS__IDEMPOTENT__DEFAULTS=0.7", *demo)
+        for place, settings in ((r"nebis.yaml:\d+:\d+: .*defaults", {"top": {"defaults": 0.7}}),
+                                (r"nebis.yaml:\d+:\d+: .*defaults",
+                                 {"routes": {"orders": route(defaults="0.7")}})):
             self.configure(**settings)
             self.assert_refused(place, NEBIS, "gateway", "--config", "nebis.yaml")
 
-    def test_a_reload_with_lower_defaults_is_refused(self):
+    def test_a_reload_with_defaults_is_refused(self):
         self.start(routes={"orders": route()})
         first = self.assert_fresh(self.post())
-        self.configure(routes={"orders": route(defaults="0.6")})
+        self.configure(routes={"orders": route(defaults="0.7")})
         self.assertFalse(self.gateway.reload())
-        self.assert_logged("docs/operate/upgrade.md")
+        self.assert_logged("defaults")
         self.assert_replay(self.post(), first)
-
-    def test_unknown_defaults_stop_the_start(self):
-        refused = self.run_program(NEBIS, "gateway", "--demo", "--test", "--defaults", "0.8")
-        self.assertEqual(refused.returncode, 5)
-        self.assertRegex(refused.stderr, r"defaults.*0\.8")
 
     def test_nothing_asks_for_defaults(self):
         self.start(store="sqlite")

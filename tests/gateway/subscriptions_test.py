@@ -28,7 +28,7 @@ def with_checksum(data):
 
 
 class Subscriptions(WebhookTest):
-    """The table is new, so no key of an earlier release is reserved."""
+    """The table is new, so no key of an earlier release is read."""
 
     def sql(self, statement, *values):
         with contextlib.closing(sqlite3.connect(self.folder / "records.db")) as database, database:
@@ -60,9 +60,6 @@ class Subscriptions(WebhookTest):
         return self.settled(None, b"{}", {"webhook-id": event, "webhook-timestamp": now,
                                           "webhook-signature": f"v1,{signature}"}, target="/events" + query)
 
-    def assert_reserved(self, provider, count_after_upgrade):
-        self.assertEqual(self.reserved_keys(provider), 0)
-
     def test_each_copy_arrives_once(self):
         self.start_providers(store="sqlite")
         self.service.handler = self.service.create
@@ -72,7 +69,7 @@ class Subscriptions(WebhookTest):
                 self.assertIn("e1", self.service.last.get("Idempotency-Key"))
                 for name, response in first.items():
                     self.assert_replay(self.copy(provider, name, 1), response)
-                self.assert_reserved(provider, 1)
+                self.assertEqual(self.reserved_keys(provider), 0)
         self.assert_runs(6)
 
     def test_each_query_is_an_endpoint_whatever_its_secret_is(self):
@@ -80,7 +77,7 @@ class Subscriptions(WebhookTest):
         queries = ["?for=billing", "?for=mail", ""]
         firsts = {(event, query): self.assert_fresh(self.to_endpoint(query, b"old", event))
                   for event, order in (("e1", queries), ("e2", queries[::-1])) for query in order}
-        self.assert_reserved("events", 1)  # release 0.4.0 must not run e1 again
+        self.assertEqual(self.reserved_keys("events"), 0)
         self.gateway.stop()
         self.start_endpoints(b"new", b"newer")
         for (event, query), first in firsts.items():
@@ -93,7 +90,7 @@ class Subscriptions(WebhookTest):
         firsts = {query: self.assert_fresh(self.copy("stripe", "2024-06-20", 0, query)) for query in ("?a", "", "?b")}
         for query, first in firsts.items():
             self.assert_replay(self.copy("stripe", "2024-06-20", 1, query), first)
-        self.assert_reserved("stripe", 2)  # those of releases 0.3.0 and 0.4.0
+        self.assertEqual(self.reserved_keys("stripe"), 0)
 
 
 class SubscriptionsAfterAnUpgrade(Subscriptions):
@@ -108,22 +105,12 @@ class SubscriptionsAfterAnUpgrade(Subscriptions):
             self.sql("INSERT INTO idempotent_note VALUES ('operation.b71ef1e3', ?, ?, ?)", operation,
                      int(time.time() * 1000) + 86_400_000, RECORDED_NOTE)
 
-    def assert_reserved(self, provider, count_after_upgrade):
-        self.assertEqual(self.reserved_keys(provider), count_after_upgrade)
-
-    def test_the_key_of_an_older_release_does_not_run_after_the_new_one(self):
-        self.start_providers(store="sqlite")
-        for provider in "github", "shopify":
-            self.assert_fresh(self.copy(provider, "7"), 200)
-            self.assertGreaterEqual(self.copy(provider, None).status, 500)
-        self.assert_runs(2)
-
     def test_redeliveries_do_not_run_after_the_old_keys_have_ended(self):
         self.start_endpoints(b"old")
         firsts = {(event, query): self.assert_fresh(self.to_endpoint(query, b"old", event)) for event, query in (
             ("e1", "?for=billing"), ("e1", ""), ("e2", ""), ("e2", "?for=billing"), ("e3", "?for=mail"))}
         self.gateway.stop()
-        # Every record is newer than this time, so the old keys end while their reservations remain.
+        # Every record is newer than this time, so the old keys end while those records remain.
         self.sql("UPDATE idempotent_note SET body = json_set(body, '$.old_keys_before', 1) WHERE name = 'events'")
         self.start_endpoints(b"old")
         self.assert_logged("no record is left under a key of an earlier release")
@@ -131,7 +118,7 @@ class SubscriptionsAfterAnUpgrade(Subscriptions):
             firsts[event, query] = self.assert_fresh(self.to_endpoint(query, b"old", event))
         for (event, query), first in firsts.items():
             self.assert_replay(self.to_endpoint(query, b"old", event), first)
-        self.assertEqual(self.reserved_keys("events"), 2, "those of e1 and e3")
+        self.assertEqual(self.reserved_keys("events"), 0)
         self.assert_runs(8)
 
     def test_a_redelivery_with_a_query_finds_the_record_of_release_0_4(self):

@@ -25,7 +25,7 @@ from server_kinds.base import HOST, free_port
 
 ROOT = Path(__file__).resolve().parents[2]
 CHART = "deploy/helm/nebis"
-PREVIOUS_RELEASE = "dfcb3cc6"
+PREVIOUS_RELEASE = "39c54453"
 PATIENCE = 300
 
 
@@ -173,7 +173,7 @@ class Helm3(unittest.TestCase):
 
     def test_upgrades_from_the_previous_chart_with_the_same_settings(self) -> None:
         old = self.deploy(self.previous_chart, "a")
-        new = self.deploy(self.chart, "a", "--set-string=settings.defaults=0.7")
+        new = self.deploy(self.chart, "a")
         self.assertEqual(new.settings, old.settings)
         self.roll_back(1)
         self.roll_back(2)

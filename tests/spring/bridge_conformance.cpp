@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The conformance suites on an application's connections: the C API's host drivers, the starter's, and real Java clients
-// in a JVM that this program starts. NEBIS_BRIDGE_SERVERS selects other servers than the default ones, such as "tidb".
+// The conformance suites on an application's connections: the C API's host drivers, the starter's, and real Java
+// clients in a JVM that this program starts. NEBIS_BRIDGE_SERVERS selects other servers than the default ones, such as
+// "tidb".
 #include "c/host/hosts.hpp"
 #include "faultproxy/fault_proxy.hpp"
 #include "nebis/conformance.hpp"
@@ -8,6 +9,7 @@
 #include "support/servers.hpp"
 
 #include <gtest/gtest.h>
+
 #include <jni.h>
 
 #include <cstdlib>

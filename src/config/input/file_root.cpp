@@ -65,7 +65,6 @@ void SourceMerger::read_below_root(const Node& key, const Node& value) {
     std::vector<std::string> path;
     if (key.text == "idempotent") return walk(value, root_, path);
     if (name == "idempotent") return member(remaining_key(key), value, root_, path);
-    if (key.text == "defaults" && !original_root_) return member(key, value, root_, path);  // the short form
     const std::string unknown = "unknown key '" + key.text.substr(0, 80) + "'";
     if (root_.children.contains(name) && !slots().children.contains(name))
         return blame(key.at, unknown, "it belongs under idempotent:");

@@ -77,7 +77,6 @@ bool is_plain(const Row* row) {
 bool means_another_type(const Node& scalar, const Row* row) {
     if (row && row->adapter && row->kind == Kind::list) return false;  // such as a list of statuses
     if (row && row->path.ends_with(".<key>")) return false;            // its type is not declared
-    if (row && is_version(*row)) return false;
     if (scalar.quoted || is_plain(row) || !reads_as_other_type(scalar.text)) return false;
     if (row)
         return row->kind != Kind::choice ||

@@ -76,25 +76,6 @@ std::optional<std::int64_t> duration_in(std::int64_t unit_millis, const std::str
     return duration->count() / unit_millis;
 }
 
-/// "v0.7", "0.7.0" and the number 0.70 become "0.7". A properties file or an environment file keeps the quotes and
-/// blanks around a value, so these are removed too.
-std::string release_series(std::string_view text) {
-    constexpr std::string_view decimal = "0123456789";
-    text = base::trim(text);
-    if (text.size() >= 2 && (text.front() == '"' || text.front() == '\'') && text.back() == text.front())
-        text = text.substr(1, text.size() - 2);
-    if (text.starts_with('v')) text.remove_prefix(1);
-    const std::string major(take_span(text, decimal));
-    if (take_span(text, ".") != ".") return {};
-    std::string_view minor = take_span(text, decimal);
-    if (text.empty()) {
-        while (minor.size() > 1 && minor.ends_with('0')) minor.remove_suffix(1);
-    } else if (take_span(text, ".") != "." || take_span(text, decimal).empty() || !text.empty()) {
-        return {};
-    }
-    return major + "." + std::string(minor);
-}
-
 constexpr auto known_exceptions = std::to_array<std::string_view>({"std::exception",
                                                                    "std::bad_alloc",
                                                                    "std::bad_any_cast",
@@ -144,8 +125,6 @@ std::optional<std::chrono::milliseconds> parse_duration(std::string_view text) {
     return quantity(text, time_units).transform([](std::int64_t millis) { return std::chrono::milliseconds(millis); });
 }
 
-bool is_version(const Row& row) { return row.kind == Kind::choice && row.path == "defaults"; }
-
 std::string standard_spelling(const Row& row, std::string_view text) {
     std::string word = lower_case(text);
     std::optional<std::int64_t> number;
@@ -153,7 +132,6 @@ std::string standard_spelling(const Row& row, std::string_view text) {
         if (word == "true" || word == "yes" || word == "on") return "true";
         if (word == "false" || word == "no" || word == "off") return "false";
     } else if (row.kind == Kind::choice) {
-        if (is_version(row)) word = release_series(word);
         std::ranges::replace(word, '_', '-');
         const bool exact = std::ranges::find(row.choices, text) != row.choices.end();
         if (!exact && std::ranges::find(row.choices, word) != row.choices.end()) return word;

@@ -16,12 +16,8 @@ std::string lower_case(std::string_view text);
 /// Reads "90s", "1.5 h" or "1h30m". Units are in lower case, since an operator may mean a month by "1M".
 std::optional<std::chrono::milliseconds> parse_duration(std::string_view text);
 
-/// True if the row's choices are versions such as "0.7", which YAML and JSON also write as numbers.
-bool is_version(const Row& row);
-
 /// The spelling that `assign` takes: "10s" becomes "10000" for a key in milliseconds, "1 MiB" a number of bytes, "TRUE"
-/// and "yes" become "true", a choice gets the case of the table, and "0.7.0" becomes the version "0.7". Any other text
-/// is returned unchanged.
+/// and "yes" become "true", and a choice gets the case of the table. Any other text is returned unchanged.
 std::string standard_spelling(const Row& row, std::string_view text);
 
 /// Returns a warning if a name in an exception list is probably a misspelled type of the standard library, Boost or

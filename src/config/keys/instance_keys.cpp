@@ -211,12 +211,6 @@ std::vector<Row> upkeep_rows() {
          .about = "Save each operation's key rule in the store, and refuse to serve an operation whose rule differs. "
                   "See `accept-key-rule`. `false` also turns off the other checks for changes that hide "
                   "records, which docs/operate/deploy.md lists."},
-        {.path = "request-hash-scheme",
-         .field = [](T& t) -> Field { return &t.settings.request_hash_scheme; },
-         .kind = Kind::choice,
-         .choices = {"4"},
-         .check = check_hash_scheme,
-         .about = "Has no effect. Any other value is refused; see docs/operate/upgrade.md."},
         {.path = "instance",
          .field = [](T& t) -> Field { return &t.settings.instance; },
          .kind = Kind::text,

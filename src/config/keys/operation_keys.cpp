@@ -29,12 +29,6 @@ constexpr std::int64_t year_millis = year_hours * 3'600'000;
 std::vector<Row> operation_rows() {
     using T = Target;
     return {
-        {.path = "defaults",
-         .field = [](T& t) -> Field { return choice(t.operation.defaults_version); },
-         .kind = Kind::choice,
-         .choices = {"0.7"},
-         .check = check_defaults_version,
-         .about = "Has no effect. Any other value is refused; see docs/operate/upgrade.md."},
         {.path = "profile",
          .field = [](T& t) -> Field { return choice(t.operation.profile); },
          .kind = Kind::choice,

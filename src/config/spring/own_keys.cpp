@@ -44,7 +44,7 @@ bool is_variable(const Property& property) { return property.at.source.starts_wi
 
 /// The key below nebis.idempotent, or nothing if the property is not for Nebis.
 std::string key_of(const Property& property, const Slot& root) {
-    if (uniform(property.name) == "nebisdefaults") return "defaults";
+    if (uniform(property.name) == "nebisdefaults") return "defaults";  // to be refused like any unknown key
     auto words = words_of(property.name, is_variable(property) ? "_" : ".[]");
     if (words.size() < 3 || uniform(words[1]) != "idempotent" ||
         (uniform(words[0]) != "nebis" && uniform(words[0]) != "forgeadmin"))

@@ -12,6 +12,8 @@ namespace nebis::runtime {
 namespace {
 
 constexpr std::chrono::milliseconds reservation_pause{10};
+/// Longer than any request takes from reading a record to claiming it.
+constexpr std::chrono::milliseconds just_expired = std::chrono::minutes(5);
 
 }  // namespace
 
@@ -23,6 +25,8 @@ KeyReservation::KeyReservation(std::shared_ptr<ReservationSink> sink, CallContex
       answers_(answers),
       keys_(std::move(keys)),
       blocking_(blocking),
+      always_reserves_((ctx_.request->forms && ctx_.request->forms->are_of_program) ||
+                       ctx_.operation->identifier.has_other_noise()),
       shard_(&ctx_.operation->shards.of(keys_.front().identity.trace_id)),
       deadline_(ctx_.own_budget()) {}
 
@@ -100,8 +104,12 @@ KeyReservation::Step KeyReservation::evaluate(StoreJob& job, std::optional<Error
 
 KeyReservation::Step KeyReservation::evaluate(Result<FindOutcome> outcome) {
     if (!outcome) return failed(std::move(outcome).error());
-    if (outcome->record) outcome->record->now = outcome->now;
-    return use_or_skip(outcome->record);
+    std::optional<Record>& record = outcome->record;
+    if (record) record->now = outcome->now;
+    if (!record || !is_final(record->status) || record->expire_time > record->now) return use_or_skip(record);
+    has_just_expired_ = !has_just_expired_ && record->request_hash != identify::reserved_key_hash &&
+                        record->now - record->expire_time < just_expired.count();
+    return reads_next() ? use_or_skip(std::nullopt) : Step::send;
 }
 
 KeyReservation::Step KeyReservation::evaluate(Result<BeginOutcome> outcome) {
@@ -125,7 +133,7 @@ KeyReservation::Step KeyReservation::use_or_skip(const std::optional<Record>& re
                           .with_code("other-credential"));
     if (record)
         if (const auto hash = keys_[next_].hash_for(*ctx_.operation, *ctx_.request, *record)) return adopt(*hash);
-    needs_whole_record_ = false;
+    needs_whole_record_ = has_just_expired_ = false;
     if (++next_ == keys_.size()) return Step::proceed;
     shard_ = &ctx_.operation->shards.of(keys_[next_].identity.trace_id);
     return Step::send;

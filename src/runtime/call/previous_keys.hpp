@@ -21,14 +21,16 @@ protected:
     ~ReservationSink() = default;
 };
 
-/// Keeps keys valid across an upgrade. An earlier release may give a request a different key than this release does.
-/// Before such a request begins, it inserts a MARKED record under that previous key:
+/// Keeps keys valid across an upgrade. A request may have had another key in an earlier release. Before it begins, it
+/// reads that previous key. If it has a record there, the call continues under that key.
 ///
-/// - If the request has a record there, the insert finds it, and the call continues under the previous key.
-/// - Otherwise the mark reserves the key. An older instance that gets the retry cannot read the mark's hash scheme,
-///   so it answers "try again later" and does not run the request.
+/// Reading is not enough while another call may begin under the previous key:
 ///
-/// One insert decides between the two, so there is no race with an older instance.
+/// - in an earlier release of a C program, or on an instance with another `default-noise`
+/// - just after that key's record has expired, because a concurrent retry may have read it in time
+///
+/// Then the request inserts a MARKED record there. The insert either finds the other call's record, or reserves the
+/// key. The other call cannot read the mark's hash scheme, so it answers "try again later" and does not run.
 ///
 /// A key under an earlier name of the operation is only read. A mark would block requests that still have that name.
 class KeyReservation final : public JobSink, public std::enable_shared_from_this<KeyReservation> {
@@ -47,8 +49,9 @@ private:
 
     template <class First>
     void advance(const First& first);
+    bool may_reserve_next() const noexcept { return keys_[next_].name == nullptr && !keys_[next_].is_only_read; }
     bool reads_next() const noexcept {
-        return keys_[next_].name != nullptr || keys_[next_].is_only_read || needs_whole_record_;
+        return !may_reserve_next() || !(always_reserves_ || has_just_expired_) || needs_whole_record_;
     }
     Step send();
     Step submit(const std::shared_ptr<StoreJob>& job);
@@ -67,6 +70,8 @@ private:
     const AnswerBuilder& answers_;
     const std::vector<PreviousKey> keys_;
     const bool blocking_;
+    const bool always_reserves_;
+    bool has_just_expired_ = false;    ///< the record under the next key
     bool needs_whole_record_ = false;  ///< the mark has met a record, which a begin returns without its bodies
     std::size_t next_ = 0;
     const Shard* shard_;  ///< of `keys_[next_]`

@@ -16,18 +16,15 @@ struct OldKeyPeriod {
     std::string keys_digest = {};  ///< of how the instance makes keys; empty in the note of an earlier release
     StoreMillis before = 0;        ///< a record that was created before this time may be under an old key
     bool has_ended = false;        ///< all of those records have expired
-    /// An instance has made keys from arguments or content, although the stored key rule says that none does.
-    bool has_content_keys = false;
 
     friend bool operator==(const OldKeyPeriod&, const OldKeyPeriod&) = default;
 };
 
-/// Whether requests read and reserve their old keys. They do unless reporting/old_key_review.hpp has shown that no
-/// record is under one. **Threads**: safe.
+/// Whether requests read their old keys. They do unless reporting/old_key_review.hpp has shown that no record is under
+/// one. **Threads**: safe.
 class OldKeys {
 public:
     bool may_have_records() const noexcept { return may_have_records_.load(std::memory_order_relaxed); }
-    bool has_content_keys() const noexcept { return has_content_keys_.load(std::memory_order_relaxed); }
 
     /// A request that has found a record under an old key may write a new one there.
     void note_use() noexcept { was_used_.store(true, std::memory_order_relaxed); }
@@ -41,12 +38,11 @@ public:
     void set_period(OldKeyPeriod period) {
         const std::lock_guard lock(mutex_);
         may_have_records_ = !period.has_ended;
-        has_content_keys_ = period.has_content_keys;
         period_ = std::move(period);
     }
 
 private:
-    std::atomic<bool> may_have_records_{true}, has_content_keys_{false}, was_used_{false};
+    std::atomic<bool> may_have_records_{true}, was_used_{false};
     mutable std::mutex mutex_;
     std::optional<OldKeyPeriod> period_;
 };

@@ -79,16 +79,15 @@ void add_older_forms(std::vector<PreviousKey>& keys, const OperationState& opera
             keys.push_back({std::move(identity), nullptr});
         return;
     }
-    // An instance with lowered `defaults` may have used the content. That key is reserved only if one has, because a
-    // direct call of the method has it too.
+    // An instance with lowered `defaults` may have used the content. That key is never reserved, because a direct
+    // call of the method has it too.
     if (!request.forms || request.forms->are_of_program) return;
     auto content = identification.content_identity(current);
     if (!content) return;
-    if (keys.empty()) keys.push_back({current, &operation.identifier});
-    keys.push_back({.identity = *std::move(content), .is_only_read = !operation.old_keys.has_content_keys()});
+    keys.push_back({.identity = *std::move(content), .is_only_read = true});
 }
 
-/// A visitor's own records come first. Then it reserves the key that release 0.4.0 gives all anonymous visitors.
+/// A visitor's own records come first. Then comes the key that release 0.4.0 gives all anonymous visitors.
 std::vector<PreviousKey> previous_keys_of_visitor(const OperationState& operation, const Request& request,
                                                   const identify::Identity& current) {
     std::vector<PreviousKey> keys{{current, &operation.identifier}};
@@ -176,7 +175,11 @@ void add_inherited_key(std::vector<PreviousKey>& keys, const OperationState& ope
                 {.identity = *std::move(identity), .name = &operation.identifier, .is_inherited = true});
 }
 
-/// The request's own record comes first. Then it reserves the key that an earlier release of the binding gives it.
+std::vector<PreviousKey> keys_in_order(const OperationState& operation, const Request& request,
+                                       const identify::Identification& identification,
+                                       const identify::Identity& current);
+
+/// The request's own record comes first. Then comes the key that an earlier release of the binding gives it.
 std::vector<PreviousKey> previous_keys_of_changed_key(const OperationState& operation, const Request& request,
                                                       const Request& older, const identify::Identity& current) {
     std::vector<PreviousKey> keys{{current, &operation.identifier}};
@@ -184,7 +187,7 @@ std::vector<PreviousKey> previous_keys_of_changed_key(const OperationState& oper
     identify::Identification identification(operation.identifier, older);
     auto identity = identification.key();
     if (!identity || !identity->keyed) return keys;
-    std::vector<PreviousKey> old_keys = previous_keys_of(operation, older, identification, *identity);
+    std::vector<PreviousKey> old_keys = keys_in_order(operation, older, identification, *identity);
     if (identity->trace_id != current.trace_id)
         old_keys.push_back({.identity = *std::move(identity), .is_retired = true});
     for (PreviousKey& old : old_keys) {
@@ -210,6 +213,21 @@ std::vector<PreviousKey> keys_of_earlier_releases(const OperationState& operatio
     if (had_shared_key) add_key_under(keys, operation.identifier, with_origin_name(request, {}), true);
     add_earlier_names(keys, operation, request);
     if (checks) add_older_forms(keys, operation, request, identification, current);
+    return keys;
+}
+
+std::vector<PreviousKey> keys_in_order(const OperationState& operation, const Request& request,
+                                       const identify::Identification& identification,
+                                       const identify::Identity& current) {
+    std::vector<PreviousKey> keys = keys_of_earlier_releases(operation, request, identification, current);
+    add_inherited_key(keys, operation, request, current);
+    for (const std::string& name : operation.adopted_names) {
+        identify::Identity adopted = current;
+        adopted.trace_id = identify::make_trace_id({}, {}, name, current.key);
+        if (adopted.trace_id != current.trace_id)
+            keys.insert(keys.begin(),
+                        {.identity = std::move(adopted), .name = &operation.identifier, .is_adopted = true});
+    }
     return keys;
 }
 
@@ -266,15 +284,11 @@ std::optional<RequestHash> PreviousKey::hash_for(const OperationState& operation
 std::vector<PreviousKey> previous_keys_of(const OperationState& operation, const Request& request,
                                           const identify::Identification& identification,
                                           const identify::Identity& current) {
-    std::vector<PreviousKey> keys = keys_of_earlier_releases(operation, request, identification, current);
-    add_inherited_key(keys, operation, request, current);
-    for (const std::string& name : operation.adopted_names) {
-        identify::Identity adopted = current;
-        adopted.trace_id = identify::make_trace_id({}, {}, name, current.key);
-        if (adopted.trace_id != current.trace_id)
-            keys.insert(keys.begin(),
-                        {.identity = std::move(adopted), .name = &operation.identifier, .is_adopted = true});
-    }
+    std::vector<PreviousKey> keys = keys_in_order(operation, request, identification, current);
+    // Another request may still write under an old key. A retry must then find its own record first.
+    const auto first = std::ranges::find(keys, false, &PreviousKey::is_adopted);
+    if (first != keys.end() && first->identity.trace_id != current.trace_id)
+        keys.insert(first, {current, &operation.identifier});
     return keys;
 }
 

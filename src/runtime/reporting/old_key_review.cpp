@@ -2,7 +2,6 @@
 #include "runtime/reporting/old_key_review.hpp"
 
 #include "base/digest.hpp"
-#include "identify/request_forms.hpp"
 #include "runtime/reporting/operation_note.hpp"
 
 #include <algorithm>
@@ -31,28 +30,17 @@ Result<std::vector<Record>> list_records(const Shard& shard, const RecordQuery& 
                             deadline);
 }
 
-/// True also if a shard cannot be listed.
-template <class Predicate>
-bool any_of_latest(std::span<const Shard> shards, const std::string& name, Predicate matches) {
-    return std::ranges::any_of(shards, [&](const Shard& shard) {
-        const auto records =
-            list_records(shard, {.operation = name, .limit = 100}, std::chrono::steady_clock::now() + short_list_time);
-        return !records || std::ranges::any_of(*records, matches);
-    });
+bool may_have_records(const Shard& shard, const std::string& name) {
+    const auto records =
+        list_records(shard, {.operation = name, .limit = 1}, std::chrono::steady_clock::now() + short_list_time);
+    return !records || !records->empty();
 }
 
 bool is_new_to_store(const std::string& name, std::span<const Shard> shards) {
     const auto rule = shards.front().admin->run(
         [&](AdminSession& session, Deadline deadline) { return session.key_rule(name, deadline); });
-    return rule && !*rule && !any_of_latest(shards, name, [](const Record&) { return true; });
-}
-
-/// Arguments have hash scheme 3. A message's hash begins like that of its content, and ends with its envelope.
-bool may_have_content_key(const Record& record) {
-    if (identify::without_steps_flag(record.request_hash.scheme) == identify::current_scheme) return true;
-    const std::string hash = base::to_hex(record.request_hash.digest);
-    return record.request_hash.scheme == identify::received_scheme && !record.trace_id.ends_with(hash) &&
-           record.trace_id.find(hash.substr(0, hash.size() / 2)) != std::string::npos;
+    return rule && !*rule &&
+           std::ranges::none_of(shards, [&](const Shard& shard) { return may_have_records(shard, name); });
 }
 
 /// Too many expired records leave the question open until the clean-up has deleted them.
@@ -99,15 +87,11 @@ bool review_old_keys(OperationState& operation, const OldKeyPeriod& noted) {
     if (!is_of_other_keys && noted.before >= own.before) {
         own.has_ended = noted.has_ended || (own.has_ended && noted.before == own.before);
         own.before = noted.before;
-        own.has_content_keys = own.has_content_keys || noted.has_content_keys;
     }
     if (operation.old_keys.take_use() || is_of_other_keys) {
         own.before = std::max<StoreMillis>(own.before + 1, store_time(operation) + unheard_time.count());
         own.has_ended = false;
     }
-    if (is_of_other_keys && !rules.has_older_forms && !own.has_content_keys)
-        own.has_content_keys = any_of_latest(operation.shards.all(), operation.stored_name, may_have_content_key);
-    if (own.has_ended) own.has_content_keys = false;
     operation.old_keys.set_period(own);
     return own != noted;
 }

@@ -7,7 +7,7 @@
 
 #include <span>
 
-/// Decides when an operation stops reading and reserving the keys of earlier releases.
+/// Decides when an operation stops reading the keys of earlier releases.
 ///
 /// Every instance rewrites the operation's note at its start and each hour. An instance that makes other keys leaves
 /// out our `OldKeyPeriod`, so we read the note before we rewrite it. A note without that period shows that such an

@@ -116,8 +116,7 @@ Note OperationNote::write() const {
     if (!old_keys.keys_digest.empty())
         json.text("keys", old_keys.keys_digest)
             .number("old_keys_before", old_keys.before)
-            .flag("old_keys_ended", old_keys.has_ended)
-            .flag("content_keys", old_keys.has_content_keys);
+            .flag("old_keys_ended", old_keys.has_ended);
     return {std::string(operation_topic), info.name, json.str(), info.retention.count() + 90 * day_millis};
 }
 
@@ -146,7 +145,7 @@ OperationNote OperationNote::read(const Note& note) {
     read.has_own_rows = note_json::flag(json, "own_rows");
     read.sealed = note_json::flag(json, "sealed");
     read.old_keys = {note_json::text(json, "keys"), millis("old_keys_before").count(),
-                     note_json::flag(json, "old_keys_ended"), note_json::flag(json, "content_keys")};
+                     note_json::flag(json, "old_keys_ended")};
     return read;
 }
 

@@ -1,7 +1,6 @@
 # A configuration as it was written for Nebis 0.8.0.
 nebis:
   idempotent:
-    defaults: "0.7"
     service: depot
     datasources:
       primary: {driver: sqlite, path: records.db}

@@ -85,7 +85,7 @@ int main(int argc, char** argv) {
     nebis_engine* engine;
     expect(nebis_open(&options, &engine) == NEBIS_OK, "open");
     expect(nebis_names_caller(text("x-token")) && !nebis_names_caller(text("accept")), "a token names a caller");
-    const char* const settings[] = {"own-key=true", "defaults=0.7", NULL};
+    const char* const settings[] = {"own-key=true", NULL};
     nebis_operation* operation;
     expect(nebis_register(engine, "storeInC", settings, &operation) == NEBIS_OK, "register");
     expect(nebis_declare_values(operation, NEBIS_NO_VALUE, NULL, NULL) == NEBIS_OK, "declare the values");

@@ -23,8 +23,7 @@ void expect(bool holds, const char* what) {
 
 void find_double_charge() {
     const nebis::sqlite::Database db(nebis::sqlite::Options{.path = "crash-test.db", .create_schema = true});
-    const nebis::OpenOptions options{.sets = {"defaults=0.7", "budget-millis=15s", "lock-expire-millis=30s"},
-                                     .use_environment = false};
+    const nebis::OpenOptions options{.sets = {"budget-millis=15s", "lock-expire-millis=30s"}, .use_environment = false};
     const auto engine = nebis::Engine::make({.store = nebis::sqlite::store(db), .options = options}).value();
     int charges = 0;
     const auto pay = nebis::sqlite::atomic(db, [&](const nebis::Request&, sqlite3*) {

@@ -144,10 +144,10 @@ TEST_F(Upgrade, one_key_with_another_timestamp_is_a_mismatch) {
     EXPECT_EQ(book("2027-01-04T15:00"), Outcome::mismatch);
 }
 
-TEST_F(Upgrade, a_new_request_reserves_its_old_key_while_old_records_remain) {
+TEST_F(Upgrade, a_new_request_reserves_no_old_key_while_old_records_remain) {
     load_old_records();
     expect_runs(engine(), 2, "new");
-    EXPECT_NE(sql("SELECT count(*) FROM idempotent_record WHERE status = 5"), "0");
+    EXPECT_EQ(sql("SELECT count(*) FROM idempotent_record WHERE status = 5"), "0");
 }
 
 TEST_F(Upgrade, batches_and_operators_find_old_records) {

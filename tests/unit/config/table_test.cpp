@@ -76,8 +76,7 @@ TEST(Table, limits_are_taken_and_what_lies_beyond_is_not) {
 TEST(Table, every_choice_can_be_taken_and_read_back) {
     for (const auto& row : table()) {
         if (row.kind != Kind::choice || row.alternative == "key") continue;
-        EXPECT_GE(row.choices.size(), row.path.ends_with("defaults") || row.path == "request-hash-scheme" ? 1U : 2U)
-            << row.path;
+        EXPECT_GE(row.choices.size(), 2U) << row.path;
         for (const auto choice : row.choices) {
             Settings settings;
             EXPECT_FALSE(assign(row, {settings, settings.defaults, {}}, std::string(choice))) << row.path << choice;

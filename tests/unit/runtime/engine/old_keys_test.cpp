@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// When requests read and reserve the keys of earlier releases, and when that ends.
+// When requests read the keys of earlier releases, and when that ends.
 #include "identify/request_forms.hpp"
 #include "identify/senders/sender.hpp"
 #include "runtime/engine/core.hpp"
@@ -97,20 +97,55 @@ protected:
 
 TEST_F(OldKeys, a_new_operation_has_none_on_any_instance) {
     const Instance first = start(), second = start();
-    EXPECT_EQ(rows_for_new_request(first), 1U);
-    EXPECT_EQ(rows_for_new_request(second), 1U);
+    EXPECT_FALSE(first.uses_old_keys());
+    EXPECT_FALSE(second.uses_old_keys());
     review(first);
     review(second);
-    EXPECT_EQ(rows_for_new_request(start()), 1U);
+    EXPECT_FALSE(start().uses_old_keys());
 }
 
-TEST_F(OldKeys, are_read_and_reserved_whatever_check_previous_keys_says) {
+TEST_F(OldKeys, are_read_whatever_check_previous_keys_says) {
     run_earlier_release({arguments_of(1)});
     const Instance instance = start("check-previous-keys: false");
     EXPECT_EQ(run(instance, as_received(1)).response.body, "run 1");
-    EXPECT_EQ(run(instance, as_received(2)).outcome, Outcome::fresh);
-    EXPECT_EQ(run(instance, arguments_of(2)).outcome, Outcome::unavailable) << "the retry on an old instance";
+    EXPECT_EQ(rows_for_new_request(instance), 1U);
     EXPECT_EQ(work.count(), 2);
+}
+
+TEST_F(OldKeys, a_later_record_under_one_does_not_hide_the_own_record) {
+    run_earlier_release({});
+    const Instance instance = start();
+    EXPECT_EQ(run(instance, as_received(1)).response.body, "run 1");
+    instance.engine.run(instance.operation, arguments_of(1), throwing(NotExecuted("the bank is closed")));
+    EXPECT_EQ(run(instance, as_received(1)).response.body, "run 1");
+    EXPECT_EQ(work.count(), 1);
+}
+
+TEST_F(OldKeys, an_expired_record_under_one_is_absent) {
+    run_earlier_release({arguments_of(1)});
+    const Instance instance = start("key-rule-guard: false");
+    pass(25h, instance);
+    EXPECT_EQ(run(instance, as_received(1)).response.body, "run 2");
+    EXPECT_EQ(run(instance, arguments_of(1)).response.body, "run 3");
+    EXPECT_EQ(run(instance, as_received(1)).response.body, "run 2");
+}
+
+TEST_F(OldKeys, one_is_reserved_if_its_record_has_just_expired) {
+    run_earlier_release({arguments_of(1)}, throwing(NotExecuted("the bank is closed")));
+    const Instance instance = start("key-rule-guard: false");
+    pass(24h + 1s, instance);
+    EXPECT_EQ(run(instance, as_received(1)).outcome, Outcome::fresh);
+    EXPECT_EQ(run(instance, arguments_of(1)).outcome, Outcome::unavailable) << "a retry that read the record in time";
+    EXPECT_EQ(work.count(), 1);
+}
+
+TEST_F(OldKeys, a_reservation_of_another_instance_is_skipped) {
+    run_earlier_release({});
+    const Instance instance = start();
+    instance.engine.run(instance.operation, as_received(1, true), throwing(NotExecuted("the bank is closed")));
+    EXPECT_EQ(run(instance, as_received(1)).response.body, "run 1");
+    EXPECT_EQ(run(instance, as_received(1, true)).response.body, "run 1");
+    EXPECT_EQ(work.count(), 1);
 }
 
 TEST_F(OldKeys, end_when_the_records_from_before_have_expired) {
@@ -118,16 +153,16 @@ TEST_F(OldKeys, end_when_the_records_from_before_have_expired) {
     const Instance first = start();
     review(first);
     const Instance second = start();
-    EXPECT_EQ(rows_for_new_request(first), 2U);
+    EXPECT_TRUE(first.uses_old_keys());
     pass(23h, first);
-    EXPECT_EQ(rows_for_new_request(first), 2U);
+    EXPECT_TRUE(first.uses_old_keys());
     pass(5h, first);
-    EXPECT_EQ(rows_for_new_request(first), 1U);
+    EXPECT_FALSE(first.uses_old_keys());
     review(second);
     review(first);
-    EXPECT_EQ(rows_for_new_request(second), 1U);
-    EXPECT_EQ(rows_for_new_request(first), 1U);
-    EXPECT_EQ(rows_for_new_request(start()), 1U);
+    EXPECT_FALSE(second.uses_old_keys());
+    EXPECT_FALSE(first.uses_old_keys());
+    EXPECT_FALSE(start().uses_old_keys());
 }
 
 TEST_F(OldKeys, go_on_while_an_idle_earlier_release_is_running) {
@@ -187,7 +222,7 @@ TEST_F(OldKeys, start_again_on_an_instance_beside_which_an_earlier_release_start
     announce_earlier_release(instance);
     const auto deadline = std::chrono::steady_clock::now() + 20s;
     while (!instance.uses_old_keys() && std::chrono::steady_clock::now() < deadline) std::this_thread::sleep_for(10ms);
-    EXPECT_EQ(rows_for_new_request(instance), 2U);
+    EXPECT_TRUE(instance.uses_old_keys());
 }
 
 TEST_F(OldKeys, start_again_when_the_key_rule_changes) {
@@ -198,7 +233,7 @@ TEST_F(OldKeys, start_again_when_the_key_rule_changes) {
 }
 
 TEST_F(OldKeys, go_on_without_the_guard_and_with_a_previous_name) {
-    EXPECT_EQ(rows_for_new_request(start("key-rule-guard: false")), 2U);
+    EXPECT_TRUE(start("key-rule-guard: false").uses_old_keys());
     policy.operation = "purchase";
     policy.previous_names = std::vector<std::string>{"order"};
     EXPECT_TRUE(start().uses_old_keys());
@@ -210,13 +245,12 @@ TEST_F(OldKeys, those_of_a_c_program_follow_check_previous_keys) {
     EXPECT_EQ(rows_for_new_request(start("check-previous-keys: false"), true), 1U);
 }
 
-TEST_F(OldKeys, an_operation_with_lowered_defaults_finds_and_reserves_the_keys_of_its_arguments) {
+TEST_F(OldKeys, an_operation_with_lowered_defaults_finds_the_keys_of_its_arguments) {
     policy.has_request_forms = true;
     run_earlier_release({arguments_of(1)});
     const Instance instance = start();
     EXPECT_EQ(run(instance, as_received(1)).response.body, "run 1");
     EXPECT_EQ(run(instance, as_received(2)).outcome, Outcome::fresh);
-    EXPECT_EQ(run(instance, arguments_of(2)).outcome, Outcome::unavailable) << "the retry on an old instance";
     EXPECT_EQ(work.count(), 2);
 }
 
@@ -229,7 +263,7 @@ TEST_F(OldKeys, an_operation_that_has_had_only_the_current_rules_reads_them_but_
     EXPECT_EQ(run(instance, as_received(2)).response.body, "run 3");
 }
 
-TEST_F(OldKeys, the_key_of_a_body_before_its_decryption_is_read_and_reserved) {
+TEST_F(OldKeys, the_key_of_a_body_before_its_decryption_is_read) {
     const auto decrypted = [](int cart) {
         Request request = as_received(cart);
         auto forms = std::make_shared<identify::RequestForms>(*request.forms);
@@ -244,7 +278,6 @@ TEST_F(OldKeys, the_key_of_a_body_before_its_decryption_is_read_and_reserved) {
     EXPECT_EQ(run(instance, decrypted(1)).response.body, "run 1");
     EXPECT_EQ(run(instance, decrypted(2)).outcome, Outcome::fresh);
     EXPECT_EQ(run(instance, decrypted(2)).response.body, "run 2");
-    EXPECT_EQ(run(instance, as_received(2)).outcome, Outcome::unavailable) << "the retry on an old instance";
     EXPECT_EQ(work.count(), 2);
 }
 

@@ -324,7 +324,7 @@ class HttpReplayTest {
     }
 
     @Test
-    void aKeyWithNoiseFromRelease05AnswersOrIsReserved() {
+    void aKeyWithNoiseFromRelease05StillAnswers() {
         OldRecords records = new OldRecords("record-with-noise.sql");
         try (App upgraded = records.start(List.of(Api.class))) {
             String payment = "{'id':'old','timestamp':1}";
@@ -332,7 +332,7 @@ class HttpReplayTest {
             assertProblem("mismatch", upgraded.post("/noisy/whole?more", payment));
             assertThat(RUNS).hasValue(0);
 
-            records.assertReservesOldKey(() ->
+            records.assertLeavesOldKeyFree(() ->
                     assertReplays(upgraded.post("/noisy/whole", payment), upgraded.post("/noisy/whole", payment)));
         }
     }

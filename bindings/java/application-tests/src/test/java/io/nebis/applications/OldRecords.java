@@ -35,16 +35,13 @@ final class OldRecords {
                 .toArray(String[]::new));
     }
 
-    /**
-     * Moves the records to other keys, so that the request is a new one. It must then reserve the key of its old
-     * record, with a hash scheme that an older instance answers with 503.
-     */
-    void assertReservesOldKey(Runnable request) {
+    /** Moves the records to other keys, so that the request is a new one. It must then leave their keys free. */
+    void assertLeavesOldKeyFree(Runnable request) {
         String keys = "SELECT encode(trace_id, 'escape') FROM idempotent_record";
         List<String> oldKeys = jdbc.queryForList(keys, String.class);
         jdbc.update("UPDATE idempotent_record SET trace_id = trace_id || '-moved'");
         request.run();
-        assertThat(jdbc.queryForList(keys + " WHERE get_byte(request_hash, 0) = 255", String.class))
-                .containsAnyElementsOf(oldKeys);
+        assertThat(jdbc.queryForList(keys, String.class)).hasSizeGreaterThan(oldKeys.size())
+                .doesNotContainAnyElementsOf(oldKeys);
     }
 }

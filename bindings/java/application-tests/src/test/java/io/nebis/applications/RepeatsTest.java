@@ -318,7 +318,7 @@ class RepeatsTest {
     }
 
     @Test
-    void aClickFindsOrReservesTheKeyThatAllVisitorsShared() {
+    void aClickFindsTheKeyThatAllVisitorsShared() {
         OldRecords records = new OldRecords("records-of-forms.sql");
         try (App upgraded = records.start(List.of(Carts.class), App.NO_FAILURES)) {
             Supplier<HttpResponse<String>> click = () -> upgraded.post("/carts", "{'name': 'old'}",
@@ -326,7 +326,7 @@ class RepeatsTest {
             assertThat(click.get().body()).isEqualTo("cart 1");
             assertThat(RUNS).hasValue(0);
 
-            records.assertReservesOldKey(() -> assertReplays(click.get(), click.get()));
+            records.assertLeavesOldKeyFree(() -> assertReplays(click.get(), click.get()));
             assertThat(RUNS).hasValue(1);
         }
     }

@@ -21,7 +21,7 @@ class UpgradeTest {
             assertThat(UpgradedApplication.RUNS).hasValue(0);
 
             String order = "{'id':'A-1','amount':9.90}";
-            records.assertReservesOldKey(() -> assertReplays(app.post("/bare", order), app.post("/bare", order)));
+            records.assertLeavesOldKeyFree(() -> assertReplays(app.post("/bare", order), app.post("/bare", order)));
             assertThat(UpgradedApplication.RUNS).hasValue(1);
         }
     }

@@ -12,7 +12,6 @@ import io.nebis.spring.connection.RedisProbe;
 import io.nebis.spring.connection.SpringConnections;
 import io.nebis.spring.connection.StartupErrors;
 import io.nebis.spring.support.Getters;
-import io.nebis.spring.support.NebisStartupException;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.springframework.beans.factory.ObjectProvider;
@@ -42,12 +41,7 @@ public class NebisEngineAutoConfiguration {
         NebisSettings settings = SettingsReader.read(environment, () -> DeclaredOperations.names(beans));
         NativeLibrary.load(environment.getProperty(NativeLibrary.PATH_PROPERTY),
                 environment.getProperty(NativeLibrary.EXTRACT_TO_PROPERTY));
-        try {
-            new SpringConnections(settings, environment, beans).apply();
-        } catch (NebisStartupException e) {
-            DefaultsCheck.ofProperties(settings);
-            throw e;
-        }
+        new SpringConnections(settings, environment, beans).apply();
         customizers.orderedStream().forEach(customizer -> customizer.customize(settings));
         return settings;
     }

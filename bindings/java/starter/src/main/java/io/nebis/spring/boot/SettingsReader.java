@@ -32,7 +32,7 @@ import org.springframework.core.env.SystemEnvironmentPropertySource;
  * with the highest precedence sets a value or a whole list. The engine checks the values and reports unknown keys.
  */
 final class SettingsReader {
-    /** The short form of {@code nebis.idempotent.defaults}. */
+    /** It is passed on, so that the engine refuses it like any unknown key. */
     private static final ConfigurationPropertyName DEFAULTS = ConfigurationPropertyName.of("nebis.defaults");
     /** In rising precedence. */
     private static final List<ConfigurationPropertyName> ROOTS = List.of(DEFAULTS,

@@ -3,7 +3,6 @@ package io.nebis.spring.declare;
 
 import io.nebis.spring.Idempotent;
 import io.nebis.spring.IdempotentStep;
-import io.nebis.spring.boot.DefaultsCheck;
 import io.nebis.spring.watch.effects.DeclaredEffects;
 import java.lang.reflect.Method;
 import java.nio.charset.StandardCharsets;
@@ -77,9 +76,6 @@ public final class OperationPolicy {
                 throw new IllegalArgumentException("the setting '" + setting + "' has no value; write key=value");
             }
             put(parts[0].strip(), parts[1].strip());
-        }
-        if (annotated.containsKey(DefaultsCheck.SETTING)) {
-            DefaultsCheck.ofAnnotation(name, annotated.get(DefaultsCheck.SETTING));
         }
         for (String field : annotation.businessFields()) {
             String[] parts = field.split("=", 2);

@@ -26,7 +26,6 @@ import org.springframework.security.core.context.SecurityContextHolder;
 /** The errors that an upgraded application can meet. Following one must not run a retry again. */
 class UpgradeErrorsTest {
     private static final String MONGO = "spring.data.mongodb.uri=mongodb://127.0.0.1/shop";
-    private static final String UPGRADE_PAGE = "docs/operate/upgrade.md";
 
     static class Refunds {
         @Idempotent(bizType = "refund", keyExpression = "#order")
@@ -43,7 +42,7 @@ class UpgradeErrorsTest {
     }
 
     static class Annotated {
-        @Idempotent(bizType = "cancel", keyExpression = "#order", settings = "defaults=${annotated}")
+        @Idempotent(bizType = "cancel", keyExpression = "#order", settings = "defaults=0.7")
         public void cancel(String order) { }
     }
 
@@ -76,28 +75,18 @@ class UpgradeErrorsTest {
         SecurityContextHolder.clearContext();
     }
 
-    @Test
-    void theCurrentDefaultsAreAcceptedEverywhere() {
-        Contexts.perCaller(Refunds.class, Annotated.class).properties("nebis.defaults=0.7", "annotated=v0.7.0",
-                "nebis.idempotent.operations.refund.defaults=0.7").run().close();
-    }
-
-    /** The method also lacks its effects and its scope. */
     @ParameterizedTest
     @ValueSource(strings = {"nebis.defaults", "nebis.idempotent.defaults", "forgeadmin.idempotent.defaults",
-        "nebis.idempotent.operations.refund.defaults"})
-    void lowerDefaultsAreTheFirstError(String property) {
-        for (String store : new String[] {Applications.MEMORY, MONGO}) {
-            var application = Contexts.withoutEffects(Refunds.class).properties(store, property + "=0.6");
-            assertThat(Applications.failure(application)).contains(property, UPGRADE_PAGE);
-        }
+        "nebis.idempotent.operations.refund.defaults", "nebis.idempotent.request-hash-scheme"})
+    void aRemovedSettingIsAnUnknownKey(String property) {
+        assertThat(Applications.failure(Contexts.perCaller(Refunds.class).properties(property + "=0.7")))
+                .contains(property, "unknown key");
     }
 
     @Test
-    void lowerDefaultsInAnAnnotationAreItsFirstError() {
-        assertThatThrownBy(() -> Contexts.withoutEffects(Pay.class, Annotated.class)
-                .properties(Applications.MEMORY, "annotated=0.3").run())
-                .hasMessageContainingAll("Annotated.cancel()", "defaults", UPGRADE_PAGE);
+    void aRemovedSettingInAnAnnotationIsRefused() {
+        assertThatThrownBy(() -> Contexts.perCaller(Annotated.class).run())
+                .hasMessageContainingAll("Annotated.cancel()", "defaults");
     }
 
     @Test

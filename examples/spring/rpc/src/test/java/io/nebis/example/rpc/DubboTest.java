@@ -120,7 +120,7 @@ class DubboTest {
     }
 
     @Test
-    void aRetryFindsOrReservesTheKeyThatAllTenantsShared() {
+    void aRetryFindsTheKeyThatAllTenantsShared() {
         Apps.loadRecords("records-of-dubbo.sql");
         StockApi stock = consumer(provide("dubbo", List.of(Exported.class, ByContent.class),
                 "nebis.idempotent.service=upgraded"));
@@ -132,8 +132,8 @@ class DubboTest {
         assertThat(List.of(Apps.effects(app, "of-a-tenant"), Apps.effects(app, "of-nobody"))).containsOnly(0L);
 
         deductFor("a", stock, order);
-        assertThat(Apps.number(app, "SELECT ascii(request_hash) FROM idempotent_record WHERE trace_id = ?",
-                "||dubbo@upgraded|" + order)).as("a hash scheme that an older instance waits for").isEqualTo(255);
+        assertThat(Apps.number(app, "SELECT count(*) FROM idempotent_record WHERE trace_id = ?",
+                "||dubbo@upgraded|" + order)).as("a record under the old key").isZero();
     }
 
     @Test
