@@ -99,8 +99,8 @@ class NativeEngineTest {
     void eachVirtualThreadGetsItsOwnError() throws Exception {
         try (NativeEngine engine = open(); ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             List<Future<?>> users = IntStream.range(0, 2000).<Future<?>>mapToObj(i -> threads.submit(() ->
-                    assertThatThrownBy(() -> engine.storeLocation("db" + i + "x")).hasMessageContaining("db" + i + "x")))
-                    .toList();
+                    assertThatThrownBy(() -> engine.storeLocation("db" + i + "x"))
+                            .hasMessageContaining("db" + i + "x"))).toList();
             for (Future<?> user : users) {
                 user.get();
             }

@@ -19,7 +19,7 @@ final class Linkage {
     private static final MethodHandle BYTES_AT = MethodHandles.insertArguments(find(MemorySegment.class, "asSlice",
             MemorySegment.class, long.class, long.class).bindTo(Memory.ALL), 1, (long) Type.BYTES.size);
     private static final MethodHandle ADDRESS_OF = find(MemorySegment.class, "address", long.class);
-    // The error belongs to the platform thread. These are linked in advance, because a virtual thread may leave it then.
+    // The error belongs to the platform thread. A virtual thread could leave that while it links these.
     private static final MethodHandle LAST_ERROR = link("nebis_last_error", Type.POINTER, List.of());
     private static final MethodHandle LAST_CODE = link("nebis_last_error_code", Type.POINTER, List.of());
 
