@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.zaxxer.hikari.HikariDataSource;
+import io.nebis.engine.SqlHost.Phase;
 import io.nebis.engine.SqlHost.Purpose;
 import io.nebis.engine.SqlHost.StillConnecting;
 import io.nebis.engine.Statement;
@@ -163,7 +164,8 @@ class GivenUpConnectionsTest {
     private JdbcSession startWaiting(JdbcHost host) throws SQLException {
         String mark = UUID.randomUUID().toString();
         JdbcSession session = borrow(host);
-        host.run(session, List.of(new Statement(lockStatement() + ", '" + mark + "'", List.of(), 0)), 1);
+        host.run(session, List.of(new Statement(lockStatement() + ", '" + mark + "'", List.of(), 0)),
+                Phase.AUTO_COMMIT, 1);
         // The mark is split, so that this query does not find itself.
         String running = isPostgres ? "pg_stat_activity WHERE query" : "information_schema.processlist WHERE info";
         patiently().until(() -> holder.queryForObject("SELECT count(*) FROM " + running + " LIKE concat('%', '"
@@ -180,7 +182,8 @@ class GivenUpConnectionsTest {
 
     private static void assertServes(JdbcHost host) throws SQLException {
         JdbcSession session = borrow(host);
-        assertThat(host.run(session, List.of(new Statement("SELECT 1", List.of(), 0)), PATIENCE.toMillis()).replies())
+        assertThat(host.run(session, List.of(new Statement("SELECT 1", List.of(), 0)),
+                Phase.AUTO_COMMIT, PATIENCE.toMillis()).replies())
                 .hasSize(1);
         host.giveBack(session, false);
     }
