@@ -191,8 +191,9 @@ Reply to_reply(const remote::Problem& problem) {
 }
 
 Reply to_reply(const Answer& answer, const Operation& operation, const ServerOptions& options) {
-    if (answer.outcome == Outcome::fresh && answer.failure && !telemetry::is_blocked_by_step(answer))
-        if (auto own = carried_reply(answer.failure)) return *std::move(own);
+    if (answer.outcome == Outcome::fresh && answer.failure)
+        if (auto own = carried_reply(answer.failure); own && !telemetry::withholds_reply(answer, own->code))
+            return *std::move(own);
     Reply reply;
     if (remote::has_response(answer)) {
         reply = from_stored(answer.response);

@@ -94,7 +94,9 @@ inline ChosenProblem choose_problem(const Answer& answer, IsProblemType is_own_t
             if (!answer.failure) return {"done-not-stored"};
             // With an error, the exception came from a protected call inside the handler and says nothing about this
             // one.
-            return answer.error ? ChosenProblem{"outcome-unknown"} : choose_problem(answer.failure);
+            if (answer.error) return {"outcome-unknown"};
+            if (!answer.left_open) return choose_problem(answer.failure);
+            return delay.count() > 0 ? ChosenProblem{"unfinished", {}, delay} : ChosenProblem{"outcome-unknown"};
         case Outcome::in_progress: return {"in-progress", answer.message, delay};
         case Outcome::mismatch: return {"mismatch", answer.message};
         case Outcome::outcome_unknown:  // it has a delay while it is being resolved

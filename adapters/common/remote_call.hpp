@@ -58,6 +58,7 @@ inline std::string standard_text(std::string_view word) {
     if (word == "not-executed") return "The request was not executed; try again.";
     if (word == "not-accepted") return "The request is not accepted now; try again later.";
     if (word == "outcome-unknown") return "It is not known whether this request took effect.";
+    if (word == "unfinished") return "The request has stopped part-way. Retry with the same key to continue it.";
     if (word == "handler-failed") return "The application failed. Retry with the same key to get the current status.";
     return {};
 }

@@ -58,7 +58,8 @@ struct Exchange {
 
     /// Whether the caller gets the handler's own status. It does not if the commit failed after the handler returned.
     bool gets_own_status(const Answer& answer) const {
-        if (answer.outcome != Outcome::fresh || !returned || telemetry::is_blocked_by_step(answer)) return false;
+        if (answer.outcome != Outcome::fresh || !returned) return false;
+        if (telemetry::withholds_reply(answer, http_status_of(own.status))) return false;
         if (returned == Certainty::rejected && answer.rejected) return true;
         return !answer.failure || returned == Certainty::not_executed || returned == Certainty::unknown;
     }

@@ -100,7 +100,7 @@ Response to_stored(const Ending& ending, const Message& reply) {
     const grpc::Status& status = ending.status;
     const auto code = static_cast<std::size_t>(status.error_code());
     Response response;
-    response.status = code < http_statuses.size() ? http_statuses[code] : 500;
+    response.status = http_status_of(ending.status);
     response.headers.push_back({std::string(code_header), std::to_string(code)});
     if (status.ok()) {
         response.body = reply.SerializePartialAsString();
@@ -146,6 +146,11 @@ bool has_stored_status(const Response& response) noexcept {
 Certainty certainty_after_rollback(const grpc::Status& status) noexcept {
     const bool fault = status.error_code() == StatusCode::INTERNAL || status.error_code() == StatusCode::DATA_LOSS;
     return fault ? Certainty::not_executed : Certainty::rejected;
+}
+
+int http_status_of(const grpc::Status& status) noexcept {
+    const auto code = static_cast<std::size_t>(status.error_code());
+    return code < http_statuses.size() ? http_statuses[code] : 500;
 }
 
 Ending to_ending(const remote::Problem& problem, const Answer& answer) {

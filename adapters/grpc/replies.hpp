@@ -34,4 +34,6 @@ bool has_stored_status(const Response& response) noexcept;
 /// Says whether the error status of an `atomic` body is a refusal, or a fault after which the call may run again.
 Certainty certainty_after_rollback(const grpc::Status& status) noexcept;
 
+int http_status_of(const grpc::Status& status) noexcept;
+
 }  // namespace nebis::rpc::detail

@@ -196,7 +196,9 @@ bool Exchange::sent_own_reply() const noexcept { return state_->sent_own_reply; 
 Response Exchange::respond(Answer answer) const {
     restore_rolled_back(answer);
     const auto& presentation = *state_->presentation;
-    const bool own = answer.outcome == Outcome::fresh && state_->replied && !telemetry::is_blocked_by_step(answer);
+    const bool own = answer.outcome == Outcome::fresh && state_->replied &&
+                     !telemetry::withholds_reply(answer, state_->unkept ? state_->unkept->status : 0);
+    const bool is_open = answer.left_open || !telemetry::step_problem_of(answer).empty();
     Response response;
     if (own && answer.failure && state_->unkept) {
         response = std::move(*state_->unkept);
@@ -224,7 +226,7 @@ Response Exchange::respond(Answer answer) const {
         response.headers.push_back({"Idempotency-Status", "unprotected"});
     else if (answer.outcome == Outcome::fresh && !answer.recorded)
         response.headers.push_back({"Idempotency-Status", "not-recorded"});
-    if (!telemetry::step_problem_of(answer).empty() && find_header(response.headers, unfinished_header) == nullptr)
+    if (is_open && find_header(response.headers, unfinished_header) == nullptr)
         response.headers.push_back({std::string(unfinished_header), "true"});
     if (!answer.request_id.empty() && find_header(response.headers, "X-Request-Id") == nullptr)
         response.headers.push_back({"X-Request-Id", answer.request_id});

@@ -51,8 +51,8 @@ constexpr ProblemType table[] = {
      "Do not use a new key, which could execute the request twice. Retry later with the same key, or contact support "
      "with the request id."},
     {"unfinished", 503, "Request unfinished",
-     "The request has several steps, and has not reached its end. Some steps may have taken effect.",
-     "Retry with the same key after Retry-After to continue it. A new key would execute the finished steps again."},
+     "The request has not reached its end, and some of its work may have taken effect.",
+     "Retry with the same key after Retry-After to continue it. A new key would repeat that work."},
     {"stopped", 409, "Request stopped",
      "The request has several steps, and cannot safely continue: this attempt differed from an earlier one, or a "
      "step's stored value is unusable. Some steps may have taken effect.",

@@ -183,17 +183,6 @@ void Route::mark_as_failure(Response& response) const {
         response.headers.push_back({std::string(base::returned_failure_header), "true"});
 }
 
-bool Route::may_be_refusal(const std::exception_ptr& failure) const {
-    return is_for_server(failure) && base::is_unexplained(state_->operation, failure);
-}
-
-bool Route::is_refusal(const Response& response) const {
-    if (response.status / 100 != 4) return false;
-    const Reply reply{response.status, response.body, response.headers};
-    return (presentation().certainty ? presentation().certainty(reply) : certainty_with_retry_after(reply)) ==
-           Certainty::done;
-}
-
 const Operation& Route::operation() const noexcept { return state_->operation; }
 const Presentation& Route::presentation() const noexcept { return state_->presentation; }
 const Cors& Route::cors() const noexcept { return state_->cors; }

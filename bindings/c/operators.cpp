@@ -149,7 +149,21 @@ nebis_status nebis_describe_values(nebis_operation* operation, const char* shape
     if (!operation || !shape) return c::misuse("nebis_describe_values: an argument is null");
     return c::guarded([&] {
         auto& state = *operation->operation.state();
-        state.values.describe({base::valid_text(shape, 2'000), has_status != 0});
+        state.values.describe(base::valid_text(shape, 2'000), has_status != 0);
+        state.note_is_outdated = true;
+        return NEBIS_OK;
+    });
+}
+
+nebis_status nebis_declare_refusal_types(nebis_operation* operation, const char* const* types) {
+    using namespace nebis;
+    if (!operation || !types) return c::misuse("nebis_declare_refusal_types: an argument is null");
+    return c::guarded([&] {
+        constexpr std::size_t max_types = 100;
+        std::vector<std::string> names;
+        for (; *types && names.size() < max_types; ++types) names.push_back(base::valid_text(*types, 255));
+        auto& state = *operation->operation.state();
+        state.values.set_refusal_types(std::move(names));
         state.note_is_outdated = true;
         return NEBIS_OK;
     });

@@ -67,11 +67,14 @@ nebis_status nebis_report_step(const nebis_call* request, uint32_t step_id, nebi
             run.set_own_effect(report != NEBIS_REQUEST_HAD_NO_EFFECT);
             return NEBIS_OK;
         }
-        bool known = report == NEBIS_STEP_INTERRUPTED;
-        if (known) run.interrupt();
+        bool known = report == NEBIS_STEP_INTERRUPTED || report == NEBIS_REQUEST_COMMITS_NO_ROWS;
+        if (report == NEBIS_STEP_INTERRUPTED) run.interrupt();
+        if (report == NEBIS_REQUEST_COMMITS_NO_ROWS) run.set_commits_no_rows();
         if (report == NEBIS_STEP_WROTE_NOTHING) known = run.set_wrote_nothing(step_id);
         if (report == NEBIS_STEP_NEEDS_NO_VALUE) known = run.set_needs_no_value(step_id);
-        if (report == NEBIS_STEP_UNREADABLE) known = run.stop_at_unreadable_value(step_id).has_value();
+        if (report == NEBIS_STEP_UNREADABLE) known = run.stop_at_unusable_result(step_id).has_value();
+        if (report == NEBIS_STEP_LOST_ROWS)
+            known = run.stop_at_unusable_result(step_id, nebis::runtime::StepRun::Unusable::rows).has_value();
         return known ? NEBIS_OK : api::misuse("nebis_report_step: pass the step_id of an answer, and a known report");
     });
 }
@@ -99,6 +102,12 @@ nebis_status nebis_begin_undo(nebis_call* call) {
     if (!execution) return api::misuse("nebis_begin_undo: pass the call of an abandoned request, before it ends");
     execution->state()->steps->begin_undo();
     return NEBIS_OK;
+}
+
+int nebis_allow_second_run(const nebis_call* request, uint32_t step_id) {
+    const auto execution = request && !request->was_forked() ? request->execution() : std::nullopt;
+    return static_cast<int>(execution && execution->state()->steps &&
+                            execution->state()->steps->allow_second_run(step_id));
 }
 
 int nebis_has_step_effects(const nebis_call* request) {

@@ -43,6 +43,7 @@ struct StepView {
     bool started = false;
     bool failure_is_final = false;  ///< the request has acted on its failure, so a retry gets that failure again
     std::string difference = {};    ///< "skipped" or "arguments" if the last attempt differed here from an earlier one
+    bool may_have_effect = false;   ///< it has or may have happened, and is neither a lookup nor optional
 };
 
 /// How far a request with steps has got.
@@ -51,7 +52,7 @@ struct RequestProgress {
     /// A retry would continue it. False after `resume_until`, or if the code no longer has one of its steps.
     bool resumable = false;
     StoreMillis resume_until = 0;
-    std::vector<StepView> steps = {};  ///< only their names, unless `Admin::show` returned the record
+    std::vector<StepView> steps = {};  ///< only their names, except from `show` and the filter `unfinished`
     bool truncated = false;            ///< items of a loop may be missing
     std::string run = {};              ///< links the request's record to those of its steps
     bool has_time_limit = true;        ///< false: `resume_until` is the end of the year 9999
@@ -83,6 +84,9 @@ struct StepParent {
     std::string trace_id, run;
     /// Set by `Admin::show`: the request is unfinished, and this step was settled by hand or may have no usable value.
     bool correctable = false;
+    std::string key = {};        ///< empty if the store has only its digest
+    std::string operation = {};  ///< empty if no instance has announced it
+    bool is_open = false;        ///< set by `Admin::show`; the step cannot be purged then
 };
 
 /// What the retries of a method get in place of a response: its return value, whose JSON is the stored body.
@@ -90,6 +94,7 @@ struct ReturnValue {
     bool is_void = false;
     std::string shape = {};  ///< such as "Transfer {number: String}"; empty if no instance has described it
     bool has_status = true;  ///< false: retries do not see the response's status and headers
+    std::vector<std::string> refusal_types = {};  ///< the exceptions that a step's refusal may have; empty: any
 };
 
 /// A record as an operator sees it.
@@ -142,9 +147,9 @@ struct RecordFilter {
     // These have no index. With one of them, a page can be short or empty although `next` is set.
     std::string caller = {};
     std::string contains = {};         ///< a part of the key, the path or a business field's value
-    std::vector<Header> fields = {};   ///< business fields that must have exactly these values
+    std::vector<Header> fields = {};   ///< business fields that must have these values, in any case
     std::string response_status = {};  ///< such as "500", "5xx" or "409,5xx"
-    bool unsettled = false;            ///< only the records with `RecordView::awaits_outcome`
+    bool unsettled = false;            ///< only those with `awaits_outcome`; `operation` then includes its steps
     bool unfinished = false;           ///< only the requests with steps that have stopped without a result
     bool standing = false;             ///< only the records with `RecordView::awaits_acknowledgement`
 };
@@ -238,7 +243,8 @@ public:
     Result<RecordPage> reindex(std::string_view cursor) const;
 
     /// Sets the outcome of an UNKNOWN record. `resolution.response` is what duplicates get; see `settled_response`.
-    /// A refusal cannot have an HTTP status below 400.
+    /// A refusal cannot have an HTTP status below 400. If it ends a request with steps, their effects are listed as
+    /// `StandingEffects`, as they are by a purge.
     /// With the `seen_status` of a finished step, it replaces that step's value while its request is unfinished. The
     /// outcome itself can change only if an operator had settled it, or for one of `RequestProgress::refused_undos`.
     /// With the `seen_status` of a record that `has_server_error`, it replaces that error, also in the lock service.
@@ -260,7 +266,8 @@ public:
     /// instance was last refused; else the one in the configuration. `action` needs no record. If an instance
     /// was refused because its configuration hides existing records, that change is accepted instead.
     Result<KeyRuleChange> accept_key_rule(const std::string& name, const Policy* policy, const Action& action) const;
-    /// The action of every correction is "correct", and its detail ends with the outcome.
+    /// The action of every correction is "correct", and its detail ends with the outcome. The entries of a request
+    /// include those that have settled its steps.
     Result<std::vector<AuditEntry>> audit(const AuditQuery& query) const;
 
     /// Returns the fleet's figures for the last `range`, of one operation or of all.

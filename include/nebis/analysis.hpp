@@ -113,6 +113,8 @@ struct FleetStatus {
     std::vector<Backlog::Open> standing = {};
     /// Those of the UNKNOWN records in `open` that hold their keys. A retry of any other runs.
     std::vector<Backlog::Open> held = {};
+    /// All that is unknown, abandoned, unfinished or standing. A request and its steps count once, for its operation.
+    std::vector<Backlog::Open> problems = {};
 };
 
 }  // namespace nebis

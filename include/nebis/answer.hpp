@@ -61,6 +61,9 @@ struct Answer {
     /// In observe mode: what enforcement would have done, as in the label `would` of `nebis_observed_total`.
     std::string_view would = {};
     std::uint32_t step_id = 0;  ///< for a step: identifies this step within the attempt of its request
+    /// For `fresh` with a `failure`: the request may have had an effect and has not ended, so its client must keep its
+    /// key. `retry_after` is set if a retry can end it.
+    bool left_open = false;
 };
 
 }  // namespace nebis

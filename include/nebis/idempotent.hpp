@@ -91,28 +91,16 @@ public:
         : engine_(std::move(engine)), operation_(std::move(operation)), body_(std::move(body)) {}
 
     /// Blocks until there is a result. Throws what the callable throws; for duplicates, see `throw_for`.
-    R operator()(A... args) const {
-        Own own;
-        Answer answer = engine_.run(operation_, request(args...), body_->handler(nullptr, own, args...));
-        return unwrap(called(std::move(answer), own, args...));
-    }
+    R operator()(A... args) const { return unwrap(run(args...)); }
 
     /// Like `operator()`, but reports failures in the returned answer instead of throwing.
-    Called<R> call(A... args) const {
-        Own own;
-        Answer answer = engine_.run(operation_, request(args...), body_->handler(nullptr, own, args...));
-        return called(std::move(answer), own, args...);
-    }
+    Called<R> call(A... args) const { return run(args...); }
 
     /// Returns immediately; the callable and `done(Called<R>)` run on `executor`. Arguments are copied, so what the
     /// callable writes to a parameter `T&` does not reach the caller.
     template <class Done>
     void async(Executor& executor, Done done, A... args) const {
-        const auto pending = std::make_shared<Pending>(body_, args...);
-        engine_.run_async(operation_, request(args...), handler_for(pending), executor,
-                          [self = *this, pending, done = std::move(done)](Answer answer) mutable {
-                              done(self.called(std::move(answer), pending->own));
-                          });
+        run_async(executor, std::move(done), request(args...), std::make_shared<Pending>(body_, args...));
     }
 
     /// For `R result = co_await pay.awaitable(executor, …)` in any coroutine, which resumes on `executor`.
@@ -200,6 +188,32 @@ private:
         Kept arguments;
         Own own;
     };
+
+    static bool must_run_again(const Answer& answer) {
+        return IsStep && answer.error && answer.error->code() == detail::second_run_code;
+    }
+
+    Called<R> run(A&... args) const {
+        for (;;) {
+            Own own;
+            Answer answer = engine_.run(operation_, request(args...), body_->handler(nullptr, own, args...));
+            Called<R> result = called(std::move(answer), own, args...);
+            if (!must_run_again(result.answer)) return result;
+        }
+    }
+
+    template <class Done>
+    void run_async(Executor& executor, Done done, Request asked, const std::shared_ptr<Pending>& pending) const {
+        auto again = IsStep ? std::make_shared<const Request>(asked) : nullptr;
+        engine_.run_async(operation_, std::move(asked), handler_for(pending), executor,
+                          [self = *this, &executor, again, pending, done = std::move(done)](Answer answer) mutable {
+                              Called<R> result = self.called(std::move(answer), pending->own);
+                              if (must_run_again(result.answer))
+                                  self.run_async(executor, std::move(done), *again, pending);
+                              else
+                                  done(std::move(result));
+                          });
+    }
 
     detail::StepArguments compared_arguments(const std::decay_t<A>&... args) const {
         if (compared_) return {(*compared_)(args...)};

@@ -14,6 +14,9 @@ namespace nebis {
 /// of purged records, until they would have expired.
 Result<std::vector<std::string>> indexed_record_ids(const Admin& admin, std::string_view text);
 
+/// Returns the ids of the steps that an operator has settled for the requests with these ids.
+Result<std::vector<std::string>> settled_step_ids(const Admin& admin, const std::vector<std::string>& request_ids);
+
 /// Like `Admin::list`, but without what takes further reads: causes, response statuses and the progress of steps.
 Result<RecordPage> list_briefly(const Admin& admin, const RecordFilter& filter);
 

@@ -42,6 +42,7 @@ const std::vector<Row>& rows() {
         {KNOB(program_size), {2, 3, 4, 6}},
         {KNOB(step_failures), {20, 6, 35}},
         {KNOB(flag_changes), {0, 0, 40}},
+        {KNOB(large_values), {0, 0, 60}},
         {KNOB(abandoned), {0, 0, 1, 2}},
         {KNOB(undo_steps), {0, 1, 2}},
         {KNOB(in_transaction), {0, 0, 1}},

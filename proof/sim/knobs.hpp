@@ -28,6 +28,7 @@ struct Plan {
     std::int64_t program_size = 0;
     std::int64_t step_failures = 0;   ///< percent of the tries of a step
     std::int64_t flag_changes = 0;    ///< percent of the attempts of a request
+    std::int64_t large_values = 0;    ///< percent of the values of repeatable steps; they are not stored
     std::int64_t abandoned = 0;       ///< 1: a callback resumes abandoned requests; 2: it also undoes them
     std::int64_t undo_steps = 0;      ///< 1: programs with declared undo steps; 2: also with debits and coupons
     std::int64_t in_transaction = 0;  ///< 1: each program runs in a transaction, which books the order

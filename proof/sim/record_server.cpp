@@ -2,6 +2,7 @@
 #include "record_server.hpp"
 
 #include "payload/response_format.hpp"
+#include "payload/standing_entry.hpp"
 #include "toolkit/backlog.hpp"
 #include "toolkit/begin_outcomes.hpp"
 
@@ -59,6 +60,7 @@ void RecordServer::changed(std::string_view trace_id, const Row* before, const R
                       : "none");
     });
     evidence_.of(trace_id).rows.push_back(std::move(change));
+    if (after && payload::is_standing_entry(after->operation)) evidence_.standing_ids.emplace(trace_id);
     if (after) evidence_.schemes.insert(after->head.request_hash.scheme);
     if (after && after->response.size() > 1) evidence_.formats.insert(after->response[1]);
     ++evidence_.commits;

@@ -130,6 +130,7 @@ void append_parent(std::string& line, const StoredParent& parent) {
     append_detail(line, "parent", parent.trace_id);
     append_detail(line, "parent-run", parent.run);
     append_detail(line, "item", parent.item);
+    append_detail(line, "parent-key", parent.key);
 }
 
 void append_standing(std::string& line, const StoredStanding& standing) {
@@ -189,6 +190,7 @@ RecordDetails read_details(const Record& record) {
                                             {"run", &details.steps.run},
                                             {"parent", &details.parent.trace_id},
                                             {"parent-run", &details.parent.run},
+                                            {"parent-key", &details.parent.key},
                                             {"item", &details.parent.item}})
             if (name == known) *member = unescaped_detail(value);
         read_step_detail(details, name, value);

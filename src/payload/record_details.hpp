@@ -47,6 +47,7 @@ struct StoredSteps {
 struct StoredParent {
     std::string trace_id;  ///< empty if the record is not a step
     std::string run, item;
+    std::string key = {};  ///< only if the trace id is a digest
 };
 
 /// What an entry of standing_entry.hpp says: `failed=<record id>`, `effects=<count>`, and `effect=<step>:<key>:<item>`.

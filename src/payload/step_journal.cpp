@@ -73,9 +73,21 @@ bool StepJournal::accept_difference() {
     return accepted;
 }
 
+bool has_mark(const Response& response, std::string_view header) noexcept {
+    return std::ranges::contains(response.headers, header, &Header::name);
+}
+
+void set_mark(Response& response, std::string_view header) {
+    if (!has_mark(response, header)) response.headers.push_back({std::string(header), "true"});
+}
+
+void remove_mark(Response& response, std::string_view header) noexcept {
+    std::erase_if(response.headers, [&](const Header& one) { return one.name == header; });
+}
+
 protocol::Returned returned_by(const Response& value) noexcept {
     if (value.status >= 500) return protocol::Returned::error;
-    const bool is_marked = std::ranges::count(value.headers, returned_failure_header, &Header::name) > 0;
+    const bool is_marked = has_mark(value, returned_failure_header);
     return value.status >= 400 || is_marked ? protocol::Returned::refusal : protocol::Returned::success;
 }
 

@@ -61,6 +61,15 @@ inline constexpr std::string_view own_effect_reason =
 
 /// A binding adds this header to a value that reports a failure in other ways than by its status.
 inline constexpr std::string_view returned_failure_header = "Nebis-Returned-Failure";
+/// Marks the result of a request that has left nothing behind but a step's refusal. Other content may take its key.
+inline constexpr std::string_view declined_header = "Nebis-Declined";
+/// Marks the refusal that an operator has given a step.
+inline constexpr std::string_view operator_header = "Nebis-Settled";
+
+bool has_mark(const Response& response, std::string_view header) noexcept;
+void set_mark(Response& response, std::string_view header);
+void remove_mark(Response& response, std::string_view header) noexcept;
+
 protocol::Returned returned_by(const Response& value) noexcept;
 
 std::string encode_journal(const StepJournal& journal);

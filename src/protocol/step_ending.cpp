@@ -82,6 +82,16 @@ bool is_fully_undone(RequestFacts request, StepList steps) {
 
 }  // namespace
 
+bool was_only_declined(const RequestFacts& request, StepList steps) {
+    const auto left_nothing = [](const StepFacts& step) {
+        if (step.kind == StepKind::lookup || step.wrote_nothing) return true;
+        if (step.state == StepStatus::finished) return step.returned == Returned::refusal && !step.is_database;
+        return step.state != StepStatus::started;
+    };
+    return !request.own_effect && std::ranges::any_of(steps, was_declined) &&
+           std::ranges::all_of(steps, left_nothing) && std::ranges::none_of(steps, &StepFacts::by_operator);
+}
+
 RequestEnding judge_exit(const RequestFacts& request, StepList steps, const ExitFacts& exit) {
     using enum RequestEnding::Kind;
     RequestEnding ending = wanted_ending(request, steps, exit);

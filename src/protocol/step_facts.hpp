@@ -52,9 +52,10 @@ struct StepFacts {
     std::string_view item = {};
     StepKind kind = StepKind::ordered;
     StepEffect effect = StepEffect::stands;
-    bool is_part = false;    ///< it undoes only a part of the effects that it names
-    bool was_added = false;  ///< the first attempt did not list it
-    bool removed = false;    ///< this code has no such step
+    bool is_part = false;      ///< it undoes only a part of the effects that it names
+    bool is_database = false;  ///< its rows may have committed although it has returned a refusal
+    bool was_added = false;    ///< the first attempt did not list it
+    bool removed = false;      ///< this code has no such step
 
     // From all attempts.
     bool matches_no_item = false;  ///< it has an item that none of the steps which it undoes has
@@ -71,6 +72,7 @@ struct StepFacts {
     bool unrecorded = false;       ///< its value or refusal is not durable yet
     bool value_missing = false;    ///< the replayed value was not stored
     bool lost_its_type = false;    ///< its exception was replayed as a base type, and may have missed its `catch`
+    bool by_operator = false;      ///< an operator has settled it as refused
     std::uint64_t changed_at = 0;  ///< orders the starts and ends of calls
 };
 

@@ -98,4 +98,7 @@ struct RequestEnding {
 };
 RequestEnding judge_exit(const RequestFacts& request, StepList steps, const ExitFacts& exit);
 
+/// True if a failed request has had no effect, not even one that was undone, and no operator has decided its failure.
+bool was_only_declined(const RequestFacts& request, StepList steps);
+
 }  // namespace nebis::protocol

@@ -5,7 +5,7 @@
 
 #include <string_view>
 
-/// How an answer says that a request with steps has not ended.
+/// How an answer says that its request has not ended.
 namespace nebis::telemetry {
 
 /// Returns the problem type "unfinished", "stopped" or "outcome-unknown"; empty for any other answer.
@@ -16,10 +16,16 @@ inline std::string_view step_problem_of(const Answer& answer) noexcept {
     return {};
 }
 
-/// True if a retry alone cannot finish the request, so that a handler's reply which asks for one must not be sent.
-inline bool is_blocked_by_step(const Answer& answer) noexcept {
+/// True if a client that gets this status may give its key up.
+inline bool reads_as_refusal(int status) noexcept {
+    return status == 500 || (status / 100 == 4 && status != 401 && status != 408 && status != 429);
+}
+
+/// True if the handler's reply with this status must not be sent: it refuses a request that is open, or it asks for a
+/// retry that cannot finish the request.
+inline bool withholds_reply(const Answer& answer, int status) noexcept {
     const std::string_view word = step_problem_of(answer);
-    return !word.empty() && word != "unfinished";
+    return (!word.empty() && word != "unfinished") || (answer.left_open && reads_as_refusal(status));
 }
 
 }  // namespace nebis::telemetry

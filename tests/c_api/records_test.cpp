@@ -134,7 +134,7 @@ TEST(CResolver, decides_whether_a_500_had_an_effect) {
     for (const char* key : {"paid", "lost"}) {
         const Call call = begin(pay, key);
         finish(call, failed);
-        EXPECT_EQ(http_response(call).status, 500);
+        EXPECT_EQ(http_response(call).status, 503);
     }
     EXPECT_EQ(text(answer(begin(pay, "paid")).response.body), "receipt");
     EXPECT_TRUE(runs(begin(pay, "lost")));

@@ -57,7 +57,7 @@ class QuickStart(GatewayTest):
     def assert_refused(self, place, *command):
         result = self.run_program(*command)
         self.assertEqual(result.returncode, 5, result.stderr)
-        for text in "unknown", place:
+        for text in "unknown|no setting has this name", place:
             self.assertRegex(result.stderr, text)
 
     def test_defaults_stop_the_start(self):

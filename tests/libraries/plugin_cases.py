@@ -11,6 +11,7 @@ from support import HOST, wait_for
 
 FORMS = "sync", "blocking", "coroutine", "callbacks", "direct", "model"
 ACTIONS = "", "large", "invalid", "throw", "bad-sql", "status-409", "status-500", "banned"
+HOLD_THEIR_KEYS = ("direct", "invalid"), ("direct", "throw"), ("direct", "bad-sql")
 
 
 def visible(answer):
@@ -45,7 +46,7 @@ class PluginCases:
         pairs = {(form, action): [self.threads.submit(self.post, f"/{side}/{form}", action, to=server,
                                                       Idempotency_Key=self.key + action, Accept_Encoding="gzip")
                                   for side in ("plain", "nebis")]
-                 for action, form in itertools.product(ACTIONS, forms)}
+                 for action, form in itertools.product(ACTIONS, forms) if (form, action) not in HOLD_THEIR_KEYS}
         for case, (plain, protected) in pairs.items():
             self.assertEqual(visible(plain.result()), visible(protected.result()), case)
         self.assertEqual(pairs["coroutine", "large"][1].result().headers["Content-Encoding"], "gzip")
@@ -70,12 +71,14 @@ class PluginCases:
         self.assert_replay(first, again)
         self.assertEqual((banned.status, again.headers["Content-Encoding"]), (403, "gzip"))
 
-    def test_an_exception_that_the_application_calls_a_client_error_is_replayed(self):
-        self.assert_replay(self.post("/nebis/direct", "invalid"), self.post("/nebis/direct"), 400)
+    def test_an_exception_that_holds_its_key_is_not_answered_by_the_exception_handler(self):
+        for form, action in HOLD_THEIR_KEYS:
+            for sent in action, "":
+                answer = self.post(f"/nebis/{form}", sent, Idempotency_Key=self.key + action)
+                self.assertIn("outcome-unknown", answer.body)
 
-    def test_any_other_exception_blocks_the_key_unless_it_was_rolled_back(self):
-        for path, retry in ("/nebis/direct", 409), ("/nebis/sync", 201):
-            self.assertEqual((self.post(path, "throw").body, self.post(path).status), ('"sorry"', retry))
+    def test_an_exception_that_was_rolled_back_goes_to_the_exception_handler(self):
+        self.assertEqual((self.post("/nebis/sync", "throw").body, self.post("/nebis/sync").status), ('"sorry"', 201))
 
     def test_a_rejection_stays_final(self):
         self.assert_replay(self.post("/nebis/sync", "refuse"), self.post("/nebis/sync"), 402)

@@ -61,7 +61,7 @@ class RouteCases:
         self.assert_replay(first.result(), self.post())
 
     def test_an_exception_blocks_the_key(self):
-        self.assertEqual(self.post(action="throw").status, self.status_of_the_exception_handler)
+        self.assertIn("outcome-unknown", self.post(action="throw").body)
         self.assertIn("outcome-unknown", self.post().body)
 
     def test_a_refusal_is_replayed(self):

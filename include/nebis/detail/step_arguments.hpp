@@ -38,7 +38,9 @@ struct StepArguments {
 };
 
 Request step_request_with(const runtime::StepCall& call, StepArguments arguments);
-/// Stops the request, because the value in `answer` could not be read. Puts the reason into `answer`.
+inline constexpr const char* second_run_code = "step-runs-again";
+/// The value in `answer` could not be read. Stops the request and puts the reason into `answer`, unless the step may be
+/// repeated. The error then has `second_run_code`.
 void report_unreadable_value(const runtime::StepCall& call, Answer& answer) noexcept;
 /// Attaches the arguments with which a callback can run an abandoned request.
 void save_arguments(Request& request, std::string arguments);

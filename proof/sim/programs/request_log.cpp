@@ -15,6 +15,7 @@ struct Attempts {
     std::uint64_t last_freed = 0;  ///< the last one that left the key free
     RecordStatus status = RecordStatus::processing;
     bool purged = false;
+    bool is_declined = false;  ///< its result lets other content take the key; not known if that is sealed
 
     bool contains(std::uint64_t attempt) const { return first <= attempt && attempt <= last; }
     bool is_over() const { return purged || is_terminal(status); }
@@ -32,6 +33,8 @@ std::vector<Attempts> split_into_requests(const proof::KeyHistory& history) {
             requests.push_back({.first = version});
         requests.back().last = version;
         requests.back().status = change.after->status;
+        const auto response = payload::decode_response(change.after->response);
+        requests.back().is_declined = response && payload::has_mark(*response, payload::declined_header);
         if (change.after->status == RecordStatus::fail) requests.back().last_freed = version;
     }
     return requests;
@@ -116,6 +119,8 @@ std::optional<proof::Violation> check_attempts(const RequestLog& log, const proo
     if (log.has_rows && bookings != (attempts.status == RecordStatus::success ? 1 : 0))
         return violation(2, "the request is " + std::string(to_string(attempts.status)) + ", and was booked " +
                                 std::to_string(bookings) + " times");
+    if (attempts.is_declined && (has_effect(ledger) || bookings > 0))
+        return violation(9, "other content may take the key after an effect");
     if (const std::string wrong = check_standing(log, attempts, ledger); !wrong.empty()) return violation(10, wrong);
     if (!attempts.is_over() && has_effect(ledger)) return violation(10, "the request never ended");
     return std::nullopt;

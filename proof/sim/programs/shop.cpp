@@ -15,6 +15,11 @@ bool is_lasting(const StepResult& result) { return result.exit == Exit::value ||
 
 Response response_of(const StepResult& result) { return {200, {}, std::to_string(result.value)}; }
 
+Response padded(Response response) {
+    response.body.append(max_step_bytes, ' ');
+    return response;
+}
+
 }  // namespace
 
 RequestLog& Shop::request(const std::string& trace_id) {
@@ -44,6 +49,7 @@ Handler Shop::step_handler(const Execution& parent, const std::string& logical, 
 }
 
 Response Shop::run(Try call, void* transaction, const Execution& execution) {
+    if (execution.fencing_token() == 0) return run_again(call.invocation.label(), execution.key());
     const AtWork here(world_.evidence, execution);
     call.trace_id = execution.trace_id();
     call.key = execution.key();
@@ -57,12 +63,24 @@ Response Shop::run(Try call, void* transaction, const Execution& execution) {
     const StepResult result = local ? run_locally(call, transaction) : run_remotely(call);
     const std::string label = call.invocation.label();
     switch (result.exit) {
-        case Exit::value: return response_of(result);
+        case Exit::value: return has_large_value(call.invocation) ? padded(response_of(result)) : response_of(result);
         case Exit::not_executed: throw NotExecuted(label + " is down");
         case Exit::refused: throw Rejected(label + " is declined");
         case Exit::invalid: throw std::out_of_range(label + " is invalid");
         default: throw OutcomeUnknown(label + " timed out");
     }
+}
+
+bool Shop::has_large_value(const Invocation& invocation) {
+    const StepType& type = step_type(invocation.step);
+    return type.recovery == Recovery::repeated && type.kind != StepKind::lookup && fails(world_.plan.large_values);
+}
+
+/// The second run of a step whose value was not stored. Its failures are in no ledger, so no program may act on them.
+Response Shop::run_again(const std::string& label, const std::string& key) {
+    if (fails(world_.plan.step_failures)) throw NotExecuted(label + " is down");
+    if (fails(world_.plan.step_failures / 2)) throw Rejected(label + " is declined");
+    return response_of(results_by_key_.at(key));
 }
 
 StepResult Shop::run_locally(const Try& call, void* transaction) {

@@ -8,6 +8,8 @@
 
 namespace nebis::sim::programs {
 
+inline constexpr std::size_t max_step_bytes = 4096;
+
 /// The systems that the steps of generated programs call. They fail until the faults end, and log every try.
 class Shop {
 public:
@@ -35,6 +37,8 @@ private:
     };
 
     Response run(Try call, void* transaction, const Execution& execution);
+    bool has_large_value(const Invocation& invocation);
+    Response run_again(const std::string& label, const std::string& key);
     StepResult run_locally(const Try& call, void* transaction);
     StepResult run_remotely(const Try& call);
     StepResult serve(const Try& call);

@@ -44,6 +44,20 @@ TEST(GeneratedPrograms, pass_with_kills_a_changing_flag_and_abandoned_requests) 
     }
 }
 
+TEST(GeneratedPrograms, pass_when_steps_run_again_for_their_values) {
+    Workers workers(1);
+    for (std::uint64_t seed = 1; seed <= program_seeds; ++seed) {
+        Plan plan = plan_with_programs(seed);
+        plan.large_values = 80;
+        plan.undo_steps = static_cast<std::int64_t>(seed % 2);
+        plan.in_transaction = static_cast<std::int64_t>(seed / 2 % 2);
+        plan.nodes = 2;
+        plan.kills = 2;
+        const Report report = workers.run(plan);
+        EXPECT_EQ(report.end, Report::End::acquitted) << report.why << "\n  nebis-sim " << command(plan);
+    }
+}
+
 TEST(GeneratedPrograms, with_undo_steps_pass_with_kills) {
     Workers workers(1);
     for (std::uint64_t seed = 1; seed <= program_seeds; ++seed) {

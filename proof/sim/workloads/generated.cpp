@@ -61,7 +61,7 @@ void set_program_step_policy(World& world, Policy& policy) {
             if (other.undone_by == (is_coupon ? "refund" : type.name)) policy.undoes.emplace_back(other.name);
     if (has_coupons && !policy.undoes.empty()) policy.undo_extent = is_coupon ? UndoExtent::part : UndoExtent::whole;
     policy.unknown_retention = kept_unknown;
-    policy.max_response_bytes = 4096;
+    policy.max_response_bytes = programs::max_step_bytes;
     if (type.kind == StepKind::lookup) return;
     switch (type.recovery) {
         case programs::Recovery::atomic: policy.mode = Mode::atomic; break;

@@ -44,7 +44,4 @@ std::string key_expression_of(const Operation& operation);
 /// The names under `operations` in the configuration for which no operation is registered.
 std::vector<std::string> unused_sections(const Engine& engine);
 
-/// True if the exception would block its key for an operator, only because no type, list or classifier explains it.
-bool is_unexplained(const Operation& operation, const std::exception_ptr& failure);
-
 }  // namespace nebis::base

@@ -142,6 +142,7 @@ StepRun::Conclusion StepRun::conclude(const std::exception_ptr& thrown, bool ret
         if (last != called_.end() && last->ending.value_missing && journal_.stop_reason.empty())
             journal_.stop_reason = missing_value_of(static_cast<std::size_t>(last - called_.begin()));
     } else if ((status == RecordStatus::rejected || returned_failure) && has_record()) {
+        conclusion.is_declined = protocol::was_only_declined(request_facts(), step_facts());
         standing_.clear();
         for (const std::size_t index : protocol::standing_effects(step_facts()))
             standing_.push_back(journal_.entries[index]);
@@ -157,7 +158,7 @@ void StepRun::forget_calls() {
         if (!has_record()) journal_.entries[i].state = State::not_started;  // there is nothing to replay
     }
     standing_.clear();
-    acted_ = interrupted_ = closed_ = false;
+    acted_ = interrupted_ = closed_ = commits_no_rows_ = false;
 }
 
 std::vector<StepRun::Entry> StepRun::standing_effects() const {

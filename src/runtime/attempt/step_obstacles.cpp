@@ -23,6 +23,9 @@ void StepRun::declare(const config::OperationSettings& step) {
     declared.stays = step.stays;
     declared.is_local = config::is_database_step(step);
     declared.is_part = step.undo_extent == UndoExtent::part;
+    // A second lookup could send the request another way than the one that its effects have taken.
+    declared.is_repeatable =
+        step.mode == Mode::execute && step.on_unknown == OnUnknown::retry && step.step_kind != StepKind::lookup;
 }
 
 StepRun::Called StepRun::new_call(const std::string& name, Found found) const {
@@ -51,6 +54,7 @@ protocol::StepFacts StepRun::facts_of(std::size_t index) const {
                       : stands       ? StepEffect::stands
                                      : StepEffect::local,
             .is_part = declared.is_part,
+            .is_database = declared.is_local,
             .was_added = called.was_added,
             .removed = called.found.removed,
             .matches_no_item = matches_no_item,
@@ -64,6 +68,7 @@ protocol::StepFacts StepRun::facts_of(std::size_t index) const {
             .other_arguments = !entry.arguments.empty() && entry.arguments != called.arguments,
             .unrecorded = called.ending.unrecorded,
             .value_missing = called.ending.value_missing,
+            .by_operator = called.ending.by_operator,
             .changed_at = called.changed_at};
 }
 

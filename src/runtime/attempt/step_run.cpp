@@ -154,6 +154,7 @@ Result<bool> StepRun::note_start(std::size_t index) {
                      "the step did not start, because the time of its request's attempt is over");
     if (write_error_) return *write_error_;
     if (auto error = check_attempt()) return *std::move(error);
+    if (called_[index].is_second_run) return false;
     Entry& entry = journal_.entries[index];
     protocol::StepStart start;
     if (has_record() && journal_.complete) start = protocol::judge_start(request_facts(), step_facts(), index);
@@ -211,16 +212,35 @@ bool StepRun::set_needs_no_value(Id id) {
     return true;
 }
 
-std::optional<Error> StepRun::stop_at_unreadable_value(Id id) {
+std::optional<Error> StepRun::stop_at_unusable_result(Id id, Unusable unusable) {
     const std::lock_guard lock(mutex_);
     if (id == 0 || id > called_.size()) return std::nullopt;
-    const std::string why = missing_value_of(id - 1);
+    const std::string why = unusable == Unusable::value
+                                ? missing_value_of(id - 1)
+                                : "the rows of " + name_of(id - 1) + " were rolled back, and a replay would lack them";
     // The request may catch the error of an optional step, and go on.
     if (journal_.entries[id - 1].kind == StepKind::optional)
         called_[id - 1].ending.value_missing = true;
     else
         journal_.stop_reason = why;
     return stopped_error(why);
+}
+
+bool StepRun::allow_second_run(Id id) {
+    const std::lock_guard lock(mutex_);
+    if (id == 0 || id > called_.size() || !has_record()) return false;
+    Called& called = called_[id - 1];
+    const Entry& entry = journal_.entries[id - 1];
+    const bool is_repeatable = called.position < declared_.size() && declared_[called.position].is_repeatable;
+    const bool has_succeeded = entry.state == State::finished && entry.returned == protocol::Returned::success;
+    if (!is_repeatable || !has_succeeded || called.is_second_run) return false;
+    if (called.ending.seen == Seen::value) called.ending = {Seen::not_started};
+    return called.is_second_run = true;
+}
+
+bool StepRun::is_second_run(Id id) const {
+    const std::lock_guard lock(mutex_);
+    return called_.at(id - 1).is_second_run;
 }
 
 void StepRun::interrupt() {
@@ -240,6 +260,16 @@ Result<void> StepRun::mark_own_effect() {
 void StepRun::set_own_effect(bool may_have_happened) {
     const std::lock_guard lock(mutex_);
     journal_.own_effect = may_have_happened;
+}
+
+void StepRun::set_commits_no_rows() {
+    const std::lock_guard lock(mutex_);
+    commits_no_rows_ = true;
+}
+
+bool StepRun::commits_no_rows() const {
+    const std::lock_guard lock(mutex_);
+    return commits_no_rows_;
 }
 
 // ---- the callback for an abandoned request

@@ -76,6 +76,7 @@ public:
         std::exception_ptr thrown = {};
         FailureDescription failure = {};  ///< for a refusal or a failure
         protocol::Returned returned = protocol::Returned::success;
+        bool by_operator = false;  ///< an operator has settled it as refused
     };
 
     /// What an attempt has found out about an entry before its handler.
@@ -106,12 +107,14 @@ public:
         Response journal;
         FinishRequest write;
     };
+    enum class Unusable : std::uint8_t { value, rows };
     enum class OfferEnd : std::uint8_t { written, ignored, unanswered };
 
     struct Conclusion {
         Classification result;
         std::optional<Error> obstacle = {};  ///< set if the handler's value or refusal may not end the request
         bool cancelled = false;              ///< the caller gets `result` in place of the handler's exception
+        bool is_declined = false;            ///< see `payload::declined_header`; rows that commit are not considered
     };
 
     /// `settings` must outlive it.
@@ -148,7 +151,11 @@ public:
     /// These return false or nothing if there is no such step.
     bool set_wrote_nothing(Id id);
     bool set_needs_no_value(Id id);
-    std::optional<Error> stop_at_unreadable_value(Id id);
+    std::optional<Error> stop_at_unusable_result(Id id, Unusable why = Unusable::value);
+    /// For a success that a replay cannot stand for. Returns true if the step may be repeated. Its next call then runs
+    /// without a record, so the first success stays.
+    bool allow_second_run(Id id);
+    bool is_second_run(Id id) const;
     /// A step's result has not reached the handler.
     void interrupt();
 
@@ -158,6 +165,9 @@ public:
     Result<void> mark_own_effect();
     /// The next write of the journal stores it.
     void set_own_effect(bool may_have_happened);
+    /// The transaction that is about to commit the request's result has no other rows.
+    void set_commits_no_rows();
+    bool commits_no_rows() const;
 
     // ---- the callback for an abandoned request
 
@@ -196,10 +206,11 @@ private:
         std::uint64_t changed_at = 0;  ///< the value of `events_` when it was last entered or left
         std::size_t position = 0;      ///< of its name among the request's steps; past their end if it is not listed
         bool was_added = false;
+        bool is_second_run = false;
     };
     struct Declared {
         std::uint64_t undoes = 0;
-        bool stays = false, is_local = false, is_part = false;
+        bool stays = false, is_local = false, is_part = false, is_repeatable = false;
     };
 
     // ---- journal_writes.cpp; these need `mutex_`
@@ -264,7 +275,7 @@ private:
     bool is_writing_ = false;  ///< there is one write of the journal at a time
     Id written_offer_ = 0;     ///< the last write was this step's offer
     Id unanswered_offer_ = 0;  ///< like `write_error_`, until this step has its claim
-    bool acted_ = false, interrupted_ = false, callback_undoes_ = false, closed_ = false;
+    bool acted_ = false, interrupted_ = false, callback_undoes_ = false, closed_ = false, commits_no_rows_ = false;
 };
 
 }  // namespace nebis::runtime

@@ -432,7 +432,10 @@ protocol::RowView Call::view(const std::optional<Record>& record, StoreMillis no
     // After a blocking caller has returned, only our own row matters, and it was written with our hash.
     row.fits =
         record->request_hash == hash_.value() || (!ctx_.request && record->request_hash.scheme != hash_.value().scheme);
-    if (!row.fits && record->status == RecordStatus::fail) row.fits = correction_.allowed();
+    if (!row.fits && Correction::may_replace(*record) && correction_.allowed()) {
+        row.fits = true;
+        row.status = RecordStatus::fail;
+    }
     row.remaining = std::max<std::int64_t>(0, record->lease_expire_time - now);
     row.unwritten = is_unwritten(*record, *ctx_.store().store());
     row.completed = is_completed(*record);
@@ -478,7 +481,7 @@ Call::Next Call::finish(const Action& action) {
         request.outcome_ref = store_mark();
     resume_.complete(request, result_.handler_ran());
     step_.complete(request);
-    provider_key_.complete(request);
+    request.status = provider_key_.recorded_status(request.status);
     if (stores_response(action)) request.response = &result_.stored();
     if (note) {
         request.from_unknown = false;

@@ -4,6 +4,7 @@
 #include "base/coverage_point.hpp"
 #include "base/owner_id.hpp"
 #include "identify/trace_id.hpp"
+#include "payload/step_journal.hpp"
 #include "runtime/call/parts/recycling_allocator.hpp"
 #include "runtime/call/request_log.hpp"
 #include "runtime/call/request_report.hpp"
@@ -406,6 +407,8 @@ Call::Next Call::answer(const Action& action) {
     quota_.count_verdict(action.verdict);
     flight_.set_answered(action.status);
     Answer answer = answers_.or_fallback([&] { return answers_.build(action); });
+    if (provider_key_.recorded_status(action.status) == RecordStatus::unknown) answers_.note_open_request(answer);
+    step_.adjust(answer);
     if (action.recorded || action.unprotected || action.verdict != protocol::Verdict::fresh) {
         runner_.end_attempt();
         flight_.complete(answer, action.verdict);
@@ -419,7 +422,10 @@ Call::Next Call::answer(const Action& action) {
         ctx_.metrics().answered(answer);
     else
         ctx_.metrics().answered(answer, ctx_.now - ctx_.started - ctx_.excluded);
-    if (options_.executor && machine_.leaves_next_without_result()) leave_before_answer();
+    // The caller of a declined request may try another card at once.
+    const bool is_declined =
+        ctx_.rules().gate && action.recorded && payload::has_mark(answer.response, payload::declined_header);
+    if (options_.executor && (is_declined || machine_.leaves_next_without_result())) leave_before_answer();
     deliver(std::move(answer));
     return make_event(Event::Kind::proceed, false);
 }

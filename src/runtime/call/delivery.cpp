@@ -3,6 +3,7 @@
 
 #include "identify/senders/response_binding.hpp"
 #include "payload/privacy/credentials.hpp"
+#include "payload/step_journal.hpp"
 #include "runtime/call/parts/answer_builder.hpp"
 
 #include <utility>
@@ -26,6 +27,7 @@ void load_spilled_response(const EngineContext& engine, Answer& answer) {
 void prepare_response(const EngineContext& engine, Answer& answer) {
     load_spilled_response(engine, answer);
     identify::remove_binding(answer.response);
+    payload::remove_mark(answer.response, payload::declined_header);
     // They may come from a leader in this process, from a resolver, or from a record that an earlier release wrote.
     if (answer.outcome == Outcome::replayed) payload::remove_credentials(answer.response);
 }

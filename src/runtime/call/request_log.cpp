@@ -129,6 +129,10 @@ public:
         thrown.text = shown_text(ctx_, thrown);
         event.detail = thrown.text;
         if (needs_operator) event.hint = telemetry::settle_hint;
+        if (needs_operator && !thrown.type.starts_with("nebis::") && !is_reported_by_host(failure))
+            event.hint =
+                "settle it on the dashboard, or with `nebis records settle`; if this exception proves that nothing "
+                "has happened, list it in final-exceptions";
         if (result.from_inner_call() && unknown)
             event.hint =
                 "the exception came from a protected call inside the handler, so it says nothing about this "

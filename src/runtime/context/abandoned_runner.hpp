@@ -16,6 +16,8 @@ namespace nebis::runtime {
 /// **Threads**: safe.
 class AbandonedRunner {
 public:
+    static constexpr std::size_t max_threads = 4;
+
     /// Makes a blocking call with the request.
     using Run = std::function<void(const Request&)>;
 
@@ -31,8 +33,6 @@ public:
     void run(Request request, Deadline deadline);
 
 private:
-    static constexpr std::size_t max_threads = 4;
-
     const unsigned generation_ = base::process_generation();
     std::atomic<bool> open_{false}, paused_{false};
     std::mutex mutex_;  ///< guards the members below

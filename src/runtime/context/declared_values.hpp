@@ -9,6 +9,7 @@
 #include <mutex>
 #include <string>
 #include <utility>
+#include <vector>
 
 namespace nebis::runtime {
 
@@ -19,6 +20,7 @@ enum class ValueForm : std::uint8_t { any, none, json };
 struct ValueDescription {
     std::string shape = {};
     bool has_status = true;
+    std::vector<std::string> refusal_types = {};
 };
 
 /// What a program has said about an operation's values, so that an operator gives none that it cannot replay.
@@ -34,9 +36,15 @@ public:
         form_ = form;
         check_ = std::move(check);
     }
-    void describe(ValueDescription description) {
+    void describe(std::string shape, bool has_status) {
         const std::lock_guard lock(mutex_);
-        description_ = std::move(description);
+        description_.shape = std::move(shape);
+        description_.has_status = has_status;
+    }
+
+    void set_refusal_types(std::vector<std::string> types) {
+        const std::lock_guard lock(mutex_);
+        description_.refusal_types = std::move(types);
     }
     ValueDescription description() const {
         const std::lock_guard lock(mutex_);

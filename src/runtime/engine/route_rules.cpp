@@ -30,14 +30,6 @@ std::string content_digest(const Operation& operation, const Request& request) {
     return hash ? to_hex(hash->digest) : std::string();
 }
 
-bool is_unexplained(const Operation& operation, const std::exception_ptr& failure) {
-    const config::OperationSettings& settings = operation.state()->settings;
-    return settings.mode == Mode::execute && settings.steps.empty() && settings.on_unknown == OnUnknown::hold &&
-           !settings.exception_classifier.object &&
-           runtime::classify(settings, failure).status == RecordStatus::unknown &&
-           !runtime::describe_failure(settings, failure).is_temporary;
-}
-
 bool leaves_key_unstated(const Engine& engine, const Policy& policy) {
     const config::Settings& all = engine.core()->context()->settings;
     const auto own = all.operations.find(policy.operation);

@@ -19,7 +19,9 @@ void detail::report_unreadable_value(const runtime::StepCall& call, Answer& answ
     runtime::StepRun& run = *call.parent->steps;
     if (answer.outcome == Outcome::unavailable) return run.interrupt();  // memory ran out
     try {
-        if (auto stopped = run.stop_at_unreadable_value(answer.step_id)) {
+        if (run.allow_second_run(answer.step_id)) {
+            answer.error = Error(ErrorKind::unavailable, "the step must run again").with_code(second_run_code);
+        } else if (auto stopped = run.stop_at_unusable_result(answer.step_id)) {
             answer.message = stopped->message();
             answer.error = std::move(stopped);
         }

@@ -24,55 +24,76 @@ struct StandingEntry {
     Response closed{200, {}, "withdrawn, because its request went on"};
 };
 
-std::shared_ptr<const StandingEntry> make_standing_entry(const EngineContext& engine, const OperationState& operation,
-                                                         const ExecutionState& request, std::uint64_t version) {
-    const StepRun& run = *request.steps;
-    const payload::StoredSteps& stored = run.stored();
+std::string entry_trace_id(const FailedRequest& request) {
+    return identify::make_step_trace_id(request.run, "!", request.ended_by);
+}
+
+std::shared_ptr<const StandingEntry> make_standing_entry(const EngineContext& engine, const FailedRequest& request) {
     auto entry = std::make_shared<StandingEntry>();
-    entry->trace_id = identify::make_step_trace_id(stored.run, "!", std::to_string(version));
-    entry->operation = payload::standing_entry_operation(operation.stored_name);
+    entry->trace_id = entry_trace_id(request);
+    entry->operation = payload::standing_entry_operation(request.operation);
     entry->instance = engine.instance;
     entry->hash = {entry_hash_scheme, base::sha256(entry->trace_id)};
 
-    const std::vector<StepRun::Entry> effects = run.standing_effects();
-    payload::StoredStanding standing{telemetry::key_hash(request.trace_id), effects.size(), {}};
-    for (const StepRun::Entry& step : std::span(effects).first(std::min(effects.size(), max_listed_effects)))
+    payload::StoredStanding standing{telemetry::key_hash(request.trace_id), request.effects.size(), {}};
+    for (const auto& step : std::span(request.effects).first(std::min(standing.count, max_listed_effects)))
         standing.effects.push_back(
             {step.name, step.item,
-             identify::make_step_key(stored.keys_from_run ? stored.run : request.trace_id, step.name, step.item)});
-
-    std::string& line = entry->details;
-    line =
-        (run.inherited().fields.empty() ? payload::start_details() : run.inherited().fields) + run.inherited().details;
-    const bool hides_key = operation.settings.store_details == config::StoreDetails::never &&
-                           request.trace_id.starts_with(identify::hashed_tag);
-    if (!hides_key) payload::append_detail(line, "key", request.key);
+             identify::make_step_key(request.keys_from_run ? request.run : request.trace_id, step.name, step.item)});
+    std::string& line = entry->details = request.details;
     payload::append_standing(line, standing);
     payload::bind_details(line, entry->hash);
     line.push_back('\n');
     return entry;
 }
 
-/// Creates the entry if it is missing, and gives it the status unless it is closed.
-Result<void> write_standing_entry(const Shard& shard, OperationState& operation,
-                                  const std::shared_ptr<const StandingEntry>& entry, const Owner& owner,
+/// Writes the entry of the attempt with this version.
+Result<void> write_entry_of_attempt(const EngineContext& engine, OperationState& operation,
+                                    const ExecutionState& execution, std::uint64_t version, RecordStatus status,
+                                    const StoreDeadline& deadline) {
+    const StepRun& run = *execution.steps;
+    const StepRun::Inherited& inherited = run.inherited();
+    FailedRequest request{
+        .trace_id = execution.trace_id,
+        .operation = operation.stored_name,
+        .run = run.stored().run,
+        .keys_from_run = run.stored().keys_from_run,
+        .details = (inherited.fields.empty() ? payload::start_details() : inherited.fields) + inherited.details,
+        .ended_by = std::to_string(version),
+        .owner = execution.owner,
+        .lease = operation.settings.lease,
+        .retention = operation.settings.retention,
+        .effects = run.standing_effects()};
+    const bool hides_key = operation.settings.store_details == config::StoreDetails::never &&
+                           execution.trace_id.starts_with(identify::hashed_tag);
+    if (!hides_key) payload::append_detail(request.details, "key", execution.key);
+
+    const std::string trace_id = entry_trace_id(request);
+    for (const Shard* shard = &operation.shards.of(trace_id);;) {
+        auto written = write_standing_entry(engine, *shard->store, request, status, deadline);
+        shard = !written && written.error().code() == shard_moved ? operation.shards.moved(trace_id, *shard) : nullptr;
+        if (!shard) return written;
+    }
+}
+
+}  // namespace
+
+Result<void> write_standing_entry(const EngineContext& engine, StoreClient& store, const FailedRequest& request,
                                   RecordStatus status, const StoreDeadline& deadline) {
     using Kind = BeginOutcome::Kind;
-    StoreClient& store = *shard.store;
+    const auto entry = make_standing_entry(engine, request);
+    const Owner& owner = request.owner;
     BeginRequest claim;
     claim.trace_id = entry->trace_id;
     claim.operation = entry->operation;
     claim.owner = owner;
     claim.request_hash = entry->hash;
-    claim.lease_millis = operation.settings.lease.count();
-    claim.retention_millis = operation.settings.retention.count();
+    claim.lease_millis = request.lease.count();
+    claim.retention_millis = request.retention.count();
     claim.not_after = store.clock().at(deadline.first);
     claim.instance = entry->instance;
     claim.request_snapshot = entry->details;
     const auto begun = run_job<BeginOutcome>(store, std::make_shared<StoreJob>(claim, deadline, entry));
-    if (!begun && begun.error().code() == shard_moved)
-        if (const Shard* const moved = operation.shards.moved(entry->trace_id, shard))
-            return write_standing_entry(*moved, operation, entry, owner, status, deadline);
     if (!begun) return begun.error();
     if (begun->kind == Kind::finished || (begun->record && begun->record->status == status)) return {};
 
@@ -89,13 +110,10 @@ Result<void> write_standing_entry(const Shard& shard, OperationState& operation,
     return Error(ErrorKind::unavailable, "the list of standing effects could not be written in time");
 }
 
-}  // namespace
-
 Result<void> add_standing_entry(const EngineContext& engine, OperationState& operation, const ExecutionState& request,
                                 const StoreDeadline& deadline) {
-    const auto entry = make_standing_entry(engine, operation, request, request.version.load(std::memory_order_acquire));
-    auto written = write_standing_entry(operation.shards.of(entry->trace_id), operation, entry, request.owner,
-                                        RecordStatus::unknown, deadline);
+    auto written = write_entry_of_attempt(engine, operation, request, request.version.load(std::memory_order_acquire),
+                                          RecordStatus::unknown, deadline);
     if (written)
         engine.telemetry->log->write({.level = telemetry::Level::error,
                                       .message = "a request has failed, and an effect of its steps was not undone",
@@ -108,9 +126,7 @@ Result<void> add_standing_entry(const EngineContext& engine, OperationState& ope
 Result<void> withdraw_standing_entry(const EngineContext& engine, OperationState& operation,
                                      const ExecutionState& request, std::uint64_t version,
                                      const StoreDeadline& deadline) {
-    const auto entry = make_standing_entry(engine, operation, request, version);
-    return write_standing_entry(operation.shards.of(entry->trace_id), operation, entry, request.owner,
-                                RecordStatus::success, deadline);
+    return write_entry_of_attempt(engine, operation, request, version, RecordStatus::success, deadline);
 }
 
 }  // namespace nebis::runtime

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/reporting/background_resolver.hpp"
 
+#include "runtime/backend/parallel.hpp"
 #include "runtime/maintenance/abandoned_requests.hpp"
-#include "runtime/reporting/questions.hpp"
 
 #include <algorithm>
 
@@ -45,6 +45,16 @@ void BackgroundResolver::run(const std::vector<std::shared_ptr<OperationState>>&
     }
 }
 
+Result<void> BackgroundResolver::ask_together(const OperationState& operation, const std::vector<Question>& questions) {
+    std::vector<Result<std::string>> answers(questions.size(), std::string());
+    for_each_in_parallel(questions.size(), questions.size(), [&](std::size_t i) {
+        answers[i] = answer_question(engine_, notes_, operation, questions[i]);
+    });
+    for (const auto& answer : answers)
+        if (!answer) return answer.error();
+    return {};
+}
+
 Result<bool> BackgroundResolver::continue_scan(Scan& scan, Clock::time_point until) {
     const auto operation = scan.operation.lock();
     if (!operation) return false;
@@ -60,15 +70,14 @@ Result<bool> BackgroundResolver::continue_scan(Scan& scan, Clock::time_point unt
     if (!page) return page.error();
     // A late owner gets time to store its own result.
     const auto first_pause = std::max(operation->settings.lease, engine_.settings.scheduler.interval / 2);
+    const std::size_t at_once = has_steps ? AbandonedRunner::max_threads : 1;
+    std::vector<Question> due;
     for (const Record& record : *page) {
         scan.after = {record.create_time, record.trace_id};
-        if (!(has_steps ? is_abandoned(record, first_pause) : is_due_for_question(record, first_pause))) continue;
-        const Question question{.id = {},
-                                .operation = record.operation,
-                                .trace_id = record.trace_id,
-                                .version = record.version,
-                                .reason = "recovery asked the resolver"};
-        if (auto answer = answer_question(engine_, notes_, *operation, question); !answer) return answer.error();
+        if (has_steps ? is_abandoned(record, first_pause) : is_due_for_question(record, first_pause))
+            due.push_back({{}, record.operation, record.trace_id, record.version, "recovery asked the resolver"});
+        if (due.empty() || (due.size() < at_once && &record != &page->back())) continue;
+        if (auto asked = ask_together(*operation, std::exchange(due, {})); !asked) return asked.error();
         if (Clock::now() >= until) return true;
     }
     return page->size() == query.limit;

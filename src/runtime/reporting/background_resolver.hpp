@@ -4,6 +4,7 @@
 #include "runtime/context/engine_context.hpp"
 #include "runtime/context/operation_state.hpp"
 #include "runtime/reporting/note_store.hpp"
+#include "runtime/reporting/questions.hpp"
 
 #include <chrono>
 #include <deque>
@@ -24,7 +25,7 @@ public:
 
     BackgroundResolver(EngineContext& engine, const NoteStore& notes);
 
-    /// Starts or continues a pass. It returns after half a second and the question that is then open.
+    /// Starts or continues a pass. It returns after half a second and the questions that are then open.
     void run(const std::vector<std::shared_ptr<OperationState>>& operations);
 
 private:
@@ -35,6 +36,7 @@ private:
         std::optional<RecordPosition> after = {};
     };
 
+    Result<void> ask_together(const OperationState& operation, const std::vector<Question>& questions);
     /// Returns true if the table may have more records.
     Result<bool> continue_scan(Scan& scan, Clock::time_point until);
 

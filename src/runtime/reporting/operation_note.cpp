@@ -89,7 +89,8 @@ OperationNote OperationNote::of(const config::Settings& global, const OperationS
 
 std::optional<ReturnValue> OperationNote::return_value() const {
     if (values == ValueForm::any) return std::nullopt;
-    return ReturnValue{values == ValueForm::none, value_description.shape, value_description.has_status};
+    return ReturnValue{values == ValueForm::none, value_description.shape, value_description.has_status,
+                       value_description.refusal_types};
 }
 
 Note OperationNote::write() const {
@@ -110,6 +111,8 @@ Note OperationNote::write() const {
     if (values != ValueForm::any) json.text("values", values == ValueForm::json ? "json" : "none");
     if (!value_description.shape.empty())
         json.text("value_shape", value_description.shape).flag("value_lacks_status", !value_description.has_status);
+    if (!value_description.refusal_types.empty())
+        json.array("refusal_types", value_description.refusal_types, base::json_string);
     if (has_own_rows) json.flag("own_rows", true);
     if (unknown_retention) json.number("unknown_retention", unknown_retention->count());
     if (!info.steps.empty()) json.array("steps", info.steps, base::json_string);
@@ -141,7 +144,8 @@ OperationNote OperationNote::read(const Note& note) {
     read.max_response_bytes = note_json::count(json, "max_response_bytes");
     const std::string form = note_json::text(json, "values");
     read.values = form == "json" ? ValueForm::json : form == "none" ? ValueForm::none : ValueForm::any;
-    read.value_description = {note_json::text(json, "value_shape"), !note_json::flag(json, "value_lacks_status")};
+    read.value_description = {note_json::text(json, "value_shape"), !note_json::flag(json, "value_lacks_status"),
+                              note_json::texts(json, "refusal_types")};
     read.has_own_rows = note_json::flag(json, "own_rows");
     read.sealed = note_json::flag(json, "sealed");
     read.old_keys = {note_json::text(json, "keys"), millis("old_keys_before").count(),

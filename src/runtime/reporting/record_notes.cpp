@@ -38,6 +38,18 @@ void append_with_fields(std::vector<SearchEntry>& entries, SearchEntry entry, st
     }
 }
 
+struct ReadableId {
+    std::string_view tenant, caller, key;
+};
+
+ReadableId parts_of(std::string_view trace_id) {
+    if (trace_id.starts_with(identify::hashed_tag)) return {};
+    if (std::ranges::count(trace_id, '|') < 3) return {{}, {}, trace_id};  // a row of an adopted table
+    const std::string_view tenant = base::next_piece(trace_id, '|'), caller = base::next_piece(trace_id, '|');
+    base::next_piece(trace_id, '|');
+    return {tenant, caller, trace_id};
+}
+
 /// The steps get only their names.
 RequestProgress progress_of(const Record& record, const payload::StoredSteps& stored, payload::StepJournal journal) {
     constexpr StoreMillis end_of_year_9999 = 253'402'300'799'000;
@@ -100,6 +112,8 @@ std::int64_t field_tag(std::string_view value) {
     return search_tag(text);
 }
 
+std::int64_t settled_step_tag(std::string_view request_id) { return search_tag("step of\n" + std::string(request_id)); }
+
 SearchEntry search_entry(const telemetry::RecordFeed::Names& names) {
     // An expired record stays until the next clean-up, which by default runs once a day.
     constexpr std::chrono::milliseconds until_cleanup = std::chrono::hours(26);
@@ -137,14 +151,11 @@ Result<void> add_all_entries(AdminSession& session, std::span<const SearchEntry>
 RecordView view_of(Record record, ViewFor reader) {
     RecordView view;
     view.id = telemetry::key_hash(record.trace_id);
-    std::string_view rest = record.trace_id;
-    view.readable = !rest.starts_with(identify::hashed_tag);
-    if (view.readable && std::ranges::count(rest, '|') >= 3) {
-        view.tenant = base::next_piece(rest, '|');
-        view.caller = base::next_piece(rest, '|');
-        base::next_piece(rest, '|');
-    }
-    if (view.readable) view.key = rest;  // the rows of an adopted table may have a bare key
+    view.readable = !record.trace_id.starts_with(identify::hashed_tag);
+    const ReadableId parts = parts_of(record.trace_id);
+    view.tenant = parts.tenant;
+    view.caller = parts.caller;
+    view.key = parts.key;
     const bool has_journal = identify::has_steps_flag(record.request_hash.scheme) && !is_final(record.status);
     payload::StepJournal journal =
         has_journal ? payload::read_journal(record) : payload::StepJournal{.complete = false};
@@ -165,9 +176,12 @@ RecordView view_of(Record record, ViewFor reader) {
     if (view.request_id.empty() && !view.path.empty()) view.request_id = derived_request_id(record);
     view.forwarded = std::move(details.forwarded);
     view.fields = std::move(details.fields);
-    if (is_step)
-        view.parent = {telemetry::key_hash(details.parent.trace_id), std::move(details.parent.item),
-                       details.parent.trace_id, std::move(details.parent.run)};
+    if (is_step) {
+        payload::StoredParent& parent = details.parent;
+        view.parent = {telemetry::key_hash(parent.trace_id), std::move(parent.item), parent.trace_id,
+                       std::move(parent.run)};
+        view.parent->key = parent.key.empty() ? parts_of(parent.trace_id).key : parent.key;
+    }
     if (payload::is_standing_entry(record.operation)) {
         view.standing = {std::move(details.standing.record_id), details.standing.count};
         for (auto& [step, item, key] : details.standing.effects)

@@ -26,6 +26,8 @@ std::int64_t id_tag(std::string_view record_id);
 std::string_view comparable_field(std::string_view value);
 /// The tag of a business field's value, in any case. It differs from that of a key with the same text.
 std::int64_t field_tag(std::string_view value);
+/// The tag of the steps that an operator has settled for the request with this record id.
+std::int64_t settled_step_tag(std::string_view request_id);
 
 /// The entry for a record's id, key and request id.
 SearchEntry search_entry(const telemetry::RecordFeed::Names& names);

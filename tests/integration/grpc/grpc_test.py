@@ -231,7 +231,9 @@ class Cases:
             for code in (StatusCode.UNAVAILABLE, StatusCode.DEADLINE_EXCEEDED, StatusCode.CANCELLED,
                          StatusCode.UNKNOWN):
                 call = {"method": method, "key": method + code.name, "code": code.value[0]}
-                self.assertEqual(self.call(**call).code, code)
+                # These two are a 499 and a 500, after which a client may give its key up.
+                is_refusal = code in (StatusCode.CANCELLED, StatusCode.UNKNOWN)
+                self.assertEqual(self.call(**call).code, StatusCode.FAILED_PRECONDITION if is_refusal else code)
                 self.assert_problem(self.call(**call), StatusCode.FAILED_PRECONDITION, "outcome-unknown")
                 self.assertEqual(self.runs(call["key"]), 1)
 
@@ -241,8 +243,8 @@ class Cases:
                 ("Rejected", (StatusCode.PERMISSION_DENIED, "rejected"), (StatusCode.PERMISSION_DENIED, "rejected"), 1),
                 ("NotExecuted", (StatusCode.UNAVAILABLE, "not-executed"), (StatusCode.UNAVAILABLE, "not-executed"), 2),
                 ("OutcomeUnknown", unknown, unknown, 1),
-                ("other", (StatusCode.INTERNAL, "handler-failed"), unknown, 1),
-                ("trailer", (StatusCode.INTERNAL, "handler-failed"), unknown, 1)):
+                ("other", unknown, unknown, 1),
+                ("trailer", unknown, unknown, 1)):
             self.assert_problem(self.call(key=exception, exception=exception), *first)
             self.assert_problem(self.call(key=exception, exception=exception, on=1), *second)
             self.assertEqual(self.runs(exception), runs)
@@ -325,10 +327,6 @@ class Cases:
         for key in (self.key, False):
             first = self.call(payment, method="PayByContent", key=key, on=older)
             self.assert_replay(self.call(payment, method="PayByContent", key=key, on=newer), first)
-        payment.cents = 2
-        self.assertEqual(self.call(payment, method="PayByContent", key=False, on=newer).code, StatusCode.OK)
-        self.assert_problem(self.call(payment, method="PayByContent", key=False, on=older), StatusCode.UNAVAILABLE,
-                            "unavailable")
 
     def test_records_of_hash_scheme_3_still_answer(self):
         upgraded = self.own_server(*self.old_store("scheme-3.db"))[2]

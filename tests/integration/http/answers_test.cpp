@@ -264,7 +264,7 @@ TEST_F(HttpAnswers, B073_an_interim_status_is_never_recorded_as_the_answer) {
         return Reply{103, "", {{"Link", "</style.css>"}}};
     });
     serve();
-    EXPECT_EQ(post("k").status, 500);
+    EXPECT_EQ(word(post("k")), "outcome-unknown");
     const auto again = post("k");
     EXPECT_GE(again.status, 400);
     EXPECT_FALSE(replayed(again));
@@ -344,18 +344,48 @@ TEST_F(HttpAnswers, refusals_of_the_application_replay_byte_for_byte) {
     EXPECT_EQ(runs, 1);
 }
 
-TEST_F(HttpAnswers, a_handler_that_throws_is_500_without_its_text) {
+TEST_F(HttpAnswers, a_handler_that_throws_leaves_the_outcome_unknown_without_its_text) {
     open().post("/orders", by_header(), [&](const Request&) -> Reply {
         ++runs;
         throw std::runtime_error("password=secret");
     });
     serve();
     const auto first = post("k");
-    EXPECT_EQ(first.status, 500);
-    EXPECT_EQ(word(first), "handler-failed");
+    EXPECT_EQ(first.status, 409);
+    EXPECT_EQ(word(first), "outcome-unknown");
     EXPECT_EQ(first.body.find("secret"), std::string::npos);
     EXPECT_EQ(word(post("k")), "outcome-unknown");  // profile strict: an unlisted exception leaves it open
     EXPECT_EQ(runs, 1);
+}
+
+TEST_F(HttpAnswers, an_open_request_is_never_reported_as_refused) {
+    int status = 0;
+    open().post("/orders", by_header(), [&](const Request&) -> Reply {
+        return {status, "own", {{"Idempotency-Outcome", "unknown"}}};
+    });
+    serve();
+    for (const int refusal : {400, 402, 409, 422, 500}) {
+        status = refusal;
+        EXPECT_EQ(word(post("k" + std::to_string(status))), "outcome-unknown") << status;
+    }
+    for (const int other : {202, 303, 401, 408, 429, 504}) {
+        status = other;
+        EXPECT_EQ(post("k" + std::to_string(status)).status, other);
+    }
+}
+
+TEST_F(HttpAnswers, a_failure_that_a_retry_can_end_asks_for_that_retry) {
+    auto policy = by_header();
+    policy.on_unknown = OnUnknown::retry;
+    open().post("/orders", policy, [&](const Request&) -> Reply {
+        if (++runs == 1) throw std::runtime_error("the reply is lost");
+        return {201, "paid"};
+    });
+    serve();
+    const auto first = post("k");
+    EXPECT_EQ(first.status, 503);
+    EXPECT_EQ(word(first), "unfinished");
+    EXPECT_EQ(post("k").body, "paid");
 }
 
 TEST_F(HttpAnswers, mark_mode_answers_duplicates_with_409) {

@@ -242,7 +242,7 @@ TEST_F(HttpContract, a_resolver_is_asked_about_a_500) {
         return Reply{++runs == 1 ? 500 : 201};
     });
     serve();
-    EXPECT_EQ(post("k").status, 500);
+    EXPECT_EQ(word(post("k")), "unfinished");
     EXPECT_TRUE(eventually([&] { return post("k").status == 201; }));
     EXPECT_EQ(runs, 2);
     EXPECT_EQ(post("f", "final").status, 500);

@@ -14,7 +14,7 @@ TEST(RemovedSettings, are_unknown_keys_in_every_source) {
         const std::string key = setting.substr(0, setting.find(':'));
         EXPECT_THAT(refusal(setting), is_unknown(key));
         EXPECT_THAT(refusal("operations: {pay: {" + setting + "}}"), is_unknown(key));
-        EXPECT_THAT(refusal("", {.sets = {key + "=4"}}), is_unknown(key));
+        EXPECT_THAT(refusal("", {.sets = {key + "=4"}}), testing::HasSubstr(key + ": no setting has this name"));
     }
     for (const std::string name : {"NEBIS__IDEMPOTENT__DEFAULTS", "NEBIS__IDEMPOTENT__REQUEST_HASH_SCHEME"})
         EXPECT_THAT(refusal("", {.environment = {{name, "4"}}}), testing::HasSubstr(name));

@@ -20,5 +20,5 @@ nebis_test(engine_on_sqlite_test
             ../payload/stored_secrets_test.cpp ../payload/sealing_test.cpp ../payload/spill_files_test.cpp engine/idle_settings_test.cpp duplicates/remote_waiters_test.cpp
     LINK Nebis::core Nebis::memory Nebis::local Nebis::sqlite LABELS unit)
 nebis_test(steps_test SOURCES call/abandoned_test.cpp call/old_steps_test.cpp call/step_rules_test.cpp call/steps_test.cpp call/undo_steps_test.cpp
-                              call/undo_declarations_test.cpp
+                              call/undo_declarations_test.cpp call/second_runs_test.cpp call/declined_requests_test.cpp
            LINK Nebis::core Nebis::memory Nebis::local Nebis::sqlite Nebis::http LABELS unit)

@@ -24,9 +24,9 @@ struct Served {
 /// A cheap handle; create it once for each route. **Threads**: safe. **Lifetime**: keeps its engine alive.
 ///
 /// Nebis's own exceptions become problem responses. So do those in `final-exceptions`, and those that leave a request
-/// with steps unfinished. Any other goes to the server's exception handler. It holds the key, unless the route is
-/// `atomic` or lists it in `retryable-exceptions`. In a request with steps, a 5xx response counts as an exception, so a
-/// retry continues the request.
+/// with steps unfinished. Any other holds the key, and gets a problem response too, unless the route is `atomic` or
+/// lists it in `retryable-exceptions`. It then goes to the server's exception handler. In a request with steps, a 5xx
+/// response counts as an exception, so a retry continues the request.
 ///
 /// If a request is identified only by its content, a double click waits for the first request, unless
 /// `duplicate-handler` is set. It gets that response for five seconds. A later repeat of a success gets 409 "duplicate"
@@ -72,11 +72,6 @@ public:
     /// `nebis::on_abandoned` for this route. `resume` runs the request in place of the server's handler.
     AbandonedWatch on_abandoned(Handler resume, AbandonedCallback callback) const;
 
-    /// True if nothing says what this exception means, so it would block the key. An adapter may then ask the server's
-    /// exception handler first, and use its response as the handler's if that `is_refusal`.
-    bool may_be_refusal(const std::exception_ptr& failure) const;
-    /// True for a client error that is stored and replayed.
-    bool is_refusal(const Response& response) const;
     /// Marks a response whose status does not show that it reports a failure. An `atomic` handler is then rolled back,
     /// and a request with steps counts as failed. Any other handler may have had its effect, so its response is stored.
     void mark_as_failure(Response& response) const;

@@ -25,7 +25,7 @@ extern "C" {
 
 // NOLINTBEGIN(modernize-*): this header is C
 
-#define NEBIS_API_VERSION 8
+#define NEBIS_API_VERSION 9
 
 typedef struct nebis_engine nebis_engine;
 typedef struct nebis_operation nebis_operation;
@@ -631,13 +631,23 @@ typedef enum nebis_step_report {
     /// Your handler is about to have an effect outside its steps. Unless the request then ends, it is stopped, also
     /// after a crash. If this fails, do not start the effect. It blocks.
     NEBIS_REQUEST_BEFORE_EFFECT = 4,
-    NEBIS_REQUEST_HAD_EFFECT = 5,    ///< the same afterwards; it does not block, and may not survive a crash
-    NEBIS_REQUEST_HAD_NO_EFFECT = 6  ///< no effect that you have reported has happened
+    NEBIS_REQUEST_HAD_EFFECT = 5,     ///< the same afterwards; it does not block, and may not survive a crash
+    NEBIS_REQUEST_HAD_NO_EFFECT = 6,  ///< no effect that you have reported has happened
+    /// Like NEBIS_STEP_UNREADABLE, for a step that had written in a transaction of the request that was rolled back.
+    NEBIS_STEP_LOST_ROWS = 7,
+    /// Report it before `nebis_prepare` if the transaction has written no rows. If a step's refusal is then all that
+    /// has happened, a corrected request may take the key.
+    NEBIS_REQUEST_COMMITS_NO_ROWS = 8
 } nebis_step_report;
 
 /// Tells a running request about one of its steps. NEBIS_STEP_INTERRUPTED and the reports about the request itself
 /// also take a `step_id` of 0. Several threads may call it at once.
 nebis_status nebis_report_step(const nebis_call* request, uint32_t step_id, nebis_step_report report);
+
+/// Call it if you cannot use a step's replayed success. It returns zero unless the step has "on-unknown=retry".
+/// Otherwise call the step again, which then runs with the same provider key. If that run fails, the request stays
+/// unfinished.
+int nebis_allow_second_run(const nebis_call* request, uint32_t step_id);
 
 /// Zero if none of a running request's steps can have had an effect, in this attempt or an earlier
 /// one.

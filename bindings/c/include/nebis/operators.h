@@ -52,6 +52,9 @@ nebis_status nebis_declare_values(nebis_operation* operation, nebis_value_form f
 /// bytes are kept. `has_status` is zero if your program ignores a success's status and headers.
 nebis_status nebis_describe_values(nebis_operation* operation, const char* shape, int has_status);
 
+/// Names the exception types with which an operator may settle a step as refused. The list ends with a null pointer.
+nebis_status nebis_declare_refusal_types(nebis_operation* operation, const char* const* types);
+
 /// Sets `*held` to nonzero if the request's record is UNKNOWN, and it is too early for a retry. That lasts until the
 /// record or its held step is settled. If a retry could get further with its steps, it lasts for as long as the request
 /// had been open at its last attempt, and at most five minutes. It claims nothing, asks no resolver, and blocks.

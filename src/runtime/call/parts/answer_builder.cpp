@@ -4,6 +4,7 @@
 #include "base/coverage_point.hpp"
 #include "base/resource_errors.hpp"
 #include "identify/body/body.hpp"
+#include "identify/request_forms.hpp"
 #include "runtime/attempt/step_run.hpp"
 #include "runtime/call/request_log.hpp"
 
@@ -161,6 +162,17 @@ void AnswerBuilder::set_fresh(Answer& answer, const Action& action) {
         answer.fencing_token = ctx_.execution.version.load(std::memory_order_relaxed);
 }
 
+/// A gateway passes on what its upstream has said, and the caller of a step is no client.
+void AnswerBuilder::note_open_request(Answer& answer) const noexcept {
+    const bool has_record = !answer.unprotected && ctx_.settings().mode != Mode::mark;
+    if (answer.outcome != Outcome::fresh || !answer.failure || !has_record) return;
+    if (!ctx_.request || ctx_.request->step || identify::proxied_form(*ctx_.request)) return;
+    answer.left_open = true;
+    const protocol::Rules& rules = ctx_.rules();
+    if (rules.on_unknown == OnUnknown::retry || (rules.on_unknown == OnUnknown::ask && rules.resolver))
+        answer.retry_after = retry_after();
+}
+
 void AnswerBuilder::set_unavailable(Answer& answer, const Action& action) const {
     Error error = error_ ? *error_ : Error(ErrorKind::unavailable, not_begun_in_time);
     if (action.maybe)
@@ -284,6 +296,7 @@ void AnswerBuilder::cache_or_throw(const Action& action, const RequestHash& hash
             return;
         default: return;
     }
+    if (payload::has_mark(*response, payload::declined_header)) return;  // another request may replace it
     // An in-process store answers as fast as the cache, and most requests have no duplicate. With such a store a result
     // is copied only when it has been requested again.
     const bool skip_local = ctx_.store().direct() && action.verdict == Verdict::fresh;

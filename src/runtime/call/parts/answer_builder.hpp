@@ -42,6 +42,8 @@ public:
 
     /// The answer for the machine's verdict. May move the response out of the AttemptResult.
     Answer build(const protocol::Action& action);
+    /// Call it for the answer of an attempt that leaves its record UNKNOWN.
+    void note_open_request(Answer& answer) const noexcept;
     /// An answer with only the outcome, its message and the request id.
     Answer basic(Outcome outcome) const;
     Answer refused(Error error, Outcome outcome = Outcome::refused) const;

@@ -64,7 +64,13 @@ void AttemptResult::hold_hooked_key() noexcept {
 RecordStatus AttemptResult::conclude_steps(std::exception_ptr failure, protocol::Rows rows) {
     const bool returned_failure = !failure && payload::returned_by(response_) != protocol::Returned::success;
     StepRun::Conclusion conclusion = ctx_.execution.steps->conclude(failure, returned_failure, rows, ctx_.request);
-    std::erase_if(response_.headers, [](const Header& one) { return one.name == payload::returned_failure_header; });
+    payload::remove_mark(response_, payload::returned_failure_header);
+    // A client that chooses its keys can take a new one.
+    const KeyRule::Kind source = ctx_.settings().key.kind();
+    const bool is_from_arguments =
+        ctx_.settings().key_generator || source == KeyRule::Kind::expression || source == KeyRule::Kind::fields;
+    if (conclusion.is_declined && is_from_arguments)
+        payload::set_mark(failure ? conclusion.result.refusal : response_, payload::declined_header);
     if (conclusion.cancelled) failure = std::make_exception_ptr(Rejected(conclusion.result.refusal.body));
     if (conclusion.obstacle) {
         failure = std::make_exception_ptr(IdempotentException(*std::move(conclusion.obstacle)));
@@ -82,6 +88,8 @@ void AttemptResult::set_reason_to_withhold(const Error& reason) {
     thrown_ = failure_ = std::make_exception_ptr(IdempotentException(reason));
     overruled_ = has_reason_to_withhold_ = true;
 }
+
+void AttemptResult::keep_key() noexcept { payload::remove_mark(response_, payload::declined_header); }
 
 void AttemptResult::forget_conclusion() noexcept {
     thrown_ = failure_ = nullptr;

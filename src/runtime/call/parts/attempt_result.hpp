@@ -35,6 +35,8 @@ public:
     RecordStatus conclude_steps(std::exception_ptr failure, protocol::Rows rows = protocol::Rows::kept);
     /// After `conclude_steps`: says why the rows of the handler's value were not committed.
     void set_reason_to_withhold(const Error& reason);
+    /// After `conclude_steps`: rows commit with the result, so no other content may take the key.
+    void keep_key() noexcept;
     void forget_conclusion() noexcept;
     /// Keeps the key taken although the transaction was rolled back. `mark` is `Store::hold_mark`.
     void hold_key(std::string_view mark) noexcept { hold_mark_ = mark; }

@@ -19,6 +19,7 @@ std::optional<Response> CommitPart::prepare(Response value) {
             return std::nullopt;
         }
     }
+    if (!ctx_.execution.steps->commits_no_rows()) result_.keep_key();
     std::optional<Response> response = result_.response();
     flight_.mark_ending();
     stage_ = Stage::prepared;

@@ -3,6 +3,7 @@
 
 #include "base/coverage_point.hpp"
 #include "identify/senders/sender.hpp"
+#include "payload/step_journal.hpp"
 
 namespace nebis::runtime {
 namespace {
@@ -16,13 +17,18 @@ Result<bool> purge_if_failed(StoreSession& session, std::string_view trace_id, c
     if (!found) return found.error().kind() == ErrorKind::corrupt ? Result<bool>(false) : std::move(found).error();
     const std::optional<Record>& record = found->record;
     if (!record || record->request_hash == hash) return true;
-    if (record->status != RecordStatus::fail) return false;
+    if (!Correction::may_replace(*record)) return false;
     auto purged = session.purge(trace_id, record->version, deadline);
     if (!purged) return purged;
     return true;  // if another call was faster, the next begin finds its record
 }
 
 }  // namespace
+
+bool Correction::may_replace(const Record& record) noexcept {
+    return record.status == RecordStatus::fail || (is_terminal(record.status) && record.response &&
+                                                   payload::has_mark(*record.response, payload::declined_header));
+}
 
 bool Correction::allowed() const {
     const CorrectedRequests setting = ctx_.settings().corrected_requests;

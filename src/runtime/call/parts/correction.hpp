@@ -8,14 +8,16 @@
 
 namespace nebis::runtime {
 
-/// `corrected-requests`: a different request replaces a FAIL record. After a mismatch the record is read, and if it is
-/// FAIL it is purged by version; then the call begins again. A FAIL record has no live attempt and changes only with a
+/// `corrected-requests`: a different request replaces a record that has had no effect. After a mismatch the record is
+/// read, and purged by version; then the call begins again. Such a record has no live attempt and changes only with a
 /// new version, and every store keeps fencing tokens growing across a purge. The request machine sees the last begin.
 class Correction {
 public:
     explicit Correction(const CallContext& context) noexcept : ctx_(context) {}
 
     void set_key_source(KeyRule::Kind source) noexcept { key_source_ = source; }
+    /// True for FAIL, and for a request that was only declined.
+    static bool may_replace(const Record& record) noexcept;
     bool allowed() const;
     bool applies_to(const BeginOutcome& outcome) const {
         return outcome.kind == BeginOutcome::Kind::mismatch && tries_ < max_tries && allowed();

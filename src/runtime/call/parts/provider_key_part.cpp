@@ -65,8 +65,8 @@ void ProviderKeyPart::renew() {
         execution.claimed_provider_key = make_provider_key(execution.trace_id, base::to_hex(execution.owner.bytes));
 }
 
-void ProviderKeyPart::complete(FinishRequest& request) const noexcept {
-    if (repeats_unknown_attempt_ && request.status == RecordStatus::fail) request.status = RecordStatus::unknown;
+RecordStatus ProviderKeyPart::recorded_status(RecordStatus status) const noexcept {
+    return repeats_unknown_attempt_ && status == RecordStatus::fail ? RecordStatus::unknown : status;
 }
 
 }  // namespace nebis::runtime

@@ -25,7 +25,7 @@ public:
     /// A corrected request has deleted the failed record, whose key the provider may know.
     void renew();
     /// A repeat without an effect does not show that the unknown attempt before it had none.
-    void complete(FinishRequest& request) const noexcept;
+    RecordStatus recorded_status(RecordStatus status) const noexcept;
 
 private:
     CallContext& ctx_;

@@ -47,13 +47,16 @@ std::optional<Error> check_step_call(const OperationState& operation, const Step
         (settings.retention < parent.retention || settings.enforcement != Enforcement::enforce))
         return step_error(operation, "has a shorter retention than its request, or is not enforced",
                           "register both with the same policy of the request", "step-settings");
-    if (call->partial_arguments && has_record(*call->parent))
+    // After an effect, a refusal would leave the request half done.
+    if (call->partial_arguments && has_record(*call->parent) && !call->parent->steps->may_have_effects())
         return step_error(
             operation, "has an argument that no Codec can encode, so a retry with another would get its first result",
             "give it a Codec, or name the arguments that count with Step::comparing", "step-arguments");
-    if (call->item.size() > max_item_bytes)
-        return step_error(operation, "has an item of more than 256 bytes", "use the item's id", "step-item");
     return std::nullopt;
+}
+
+std::string stored_item(const std::string& item) {
+    return item.size() <= max_item_bytes ? item : "#" + base::to_hex(base::sha256(item));
 }
 
 /// A step's own business fields replace those of its request.
@@ -68,14 +71,19 @@ std::string details_of_step(const OperationState& operation, const Request& requ
     }
     line += parent.steps->inherited().details;
     payload::append_detail(line, "key", key);
-    payload::append_parent(line, {parent.trace_id, parent.steps->stored().run, request.step->item});
+    const bool stores_key = parent.trace_id.starts_with(identify::hashed_tag) &&
+                            parent.steps->settings().store_details != config::StoreDetails::never;
+    payload::append_parent(line, {parent.trace_id, parent.steps->stored().run, stored_item(request.step->item),
+                                  stores_key ? parent.key : std::string()});
     return line;
 }
 
 /// The run makes it useless to look a digest up in a table of card numbers.
 std::string argument_digest(const StepRun& run, const Request& request) {
     const std::string& arguments = request.step->arguments ? *request.step->arguments : request.body;
-    return base::to_hex(base::sha256(run.stored().run + arguments)).substr(0, argument_digest_digits);
+    // Arguments that cannot be compared count as changed in every other attempt.
+    const std::string attempt = request.step->partial_arguments ? base::to_hex(request.step->parent->owner.bytes) : "";
+    return base::to_hex(base::sha256(run.stored().run + attempt + arguments)).substr(0, argument_digest_digits);
 }
 
 void warn_of_step(const EngineContext& engine, const OperationState& step, telemetry::Event event) {
@@ -102,6 +110,10 @@ void log_repeated_step(const EngineContext& engine, OperationState& step, const 
     if (step.exception_lines.admit(event)) engine.telemetry->log->write(event);
 }
 
+bool lacks_value(const Answer& answer) {
+    return answer.outcome == Outcome::replayed && answer.response.tombstone && !payload::is_spilled(answer.response);
+}
+
 void interrupt_unless_optional(const OperationState& step, StepRun& run) {
     if (step.settings.step_kind != StepKind::optional) run.interrupt();
 }
@@ -112,7 +124,7 @@ std::optional<Error> admit_step(const EngineContext& engine, OperationState& ope
                                 Admission& admission) {
     if (auto error = check_step_call(operation, request.step.get())) return error;
     const auto& parent = request.step->parent;
-    const std::string& item = request.step->item;
+    const std::string item = stored_item(request.step->item);
     const std::string& step = operation.settings.step;
     StepRun& run = *parent->steps;
     if (operation.take_fault(fakes::StepFault::before)) {
@@ -152,6 +164,19 @@ void StepPart::adopt(StepRun::Id id) {
     using State = StepRun::State;
     const State state = parent_->steps->entry(id).state;
     must_replay_ = state == State::finished || state == State::refused || state == State::failed_for_good;
+    if (parent_->steps->is_second_run(id)) begin_second_run();
+}
+
+void StepPart::begin_second_run() noexcept {
+    NEBIS_COVER("a step ran a second time");
+    is_second_run_ = true;
+    must_replay_ = ctx_.keyed = ctx_.execution.marks_writes = false;
+}
+
+void StepPart::adjust(Answer& answer) const noexcept {
+    if (!is_second_run_) return;
+    answer.unprotected = answer.rejected = false;
+    answer.recorded = true;
 }
 
 // ---- replay
@@ -198,6 +223,11 @@ std::optional<Answer> StepPart::replay(const std::function<BeginRequest()>& clai
     Answer answer = answers_.basic(Outcome::replayed);
     answer.rejected = record.status == RecordStatus::rejected;
     answer.response = record.response ? *std::move(record.response) : answers_.missing_response(record);
+    const bool needs_value = !ctx_.request->step->checks_value && ctx_.operation->values.form() != ValueForm::none;
+    if (needs_value && lacks_value(answer) && parent_->steps->allow_second_run(id_)) {
+        begin_second_run();
+        return std::nullopt;
+    }
     answer.fencing_token = record.version;
     answer.attempt = record.attempts;
     return answer;
@@ -255,13 +285,16 @@ void StepPart::complete(FinishRequest& request) const noexcept {
 StepRun::Ending StepPart::ending_of(const AttemptResult& result, const Answer& answer) const {
     using Seen = StepRun::Seen;
     const bool fresh = answer.outcome == Outcome::fresh, replayed = answer.outcome == Outcome::replayed;
+    // The first run has had its effect, so the request must not act on a failure of the second.
+    const bool has_failed = answer.failure || payload::returned_by(answer.response) != protocol::Returned::success;
+    if (is_second_run_ && (!fresh || has_failed)) return {.seen = Seen::unknown, .thrown = answer.failure};
     if (replayed || (fresh && (!answer.failure || answer.rejected))) {
         StepRun::Ending ending{
             .seen = Seen::value, .unrecorded = !answer.recorded && !answer.unprotected, .thrown = answer.failure};
-        const bool is_missing = replayed && answer.response.tombstone && !payload::is_spilled(answer.response);
-        ending.value_missing = is_missing && (answer.rejected || !ctx_.request->step->checks_value);
+        ending.value_missing = lacks_value(answer) && (answer.rejected || !ctx_.request->step->checks_value);
         ending.returned = payload::returned_by(answer.response);
         if (!answer.rejected) return ending;
+        ending.by_operator = payload::has_mark(answer.response, payload::operator_header);
         ending.seen = replayed && answer.failure ? Seen::failure : Seen::refusal;
         ending.failure = {answer.response, std::string(stored_type_of(answer.response))};
         if (fresh) ending.failure.own_types = describe_failure(ctx_.settings(), answer.failure).own_types;

@@ -25,7 +25,7 @@ public:
     /// Returns true once if the journal says that the step has a result. A begin could replace its expired record.
     bool must_replay() noexcept { return std::exchange(must_replay_, false); }
     bool had_result() const noexcept { return must_replay_; }  ///< until `must_replay` is called
-    /// Returns nothing if an operator has let the step run again. `claim` re-creates a record that is gone, and
+    /// Returns nothing if the step must run again. `claim` re-creates a record that is gone, and
     /// points into `call`. It blocks.
     std::optional<Answer> replay(const std::function<BeginRequest()>& claim, const std::shared_ptr<const void>& call);
 
@@ -40,6 +40,8 @@ public:
     Result<void> prepare();
     std::optional<Error> reason_not_to_start() const;
     void complete(FinishRequest& request) const noexcept;
+    /// A second run has no record of its own, but that of the first protects it.
+    void adjust(Answer& answer) const noexcept;
     /// Tells the request how the step has ended.
     void report(const AttemptResult& result, Answer& answer) noexcept;
     /// Lets the request end and free its memory while this call goes on.
@@ -49,6 +51,7 @@ public:
     }
 
 private:
+    void begin_second_run() noexcept;
     Answer replay_failure(const StepRun::Entry& entry) const;
     Answer hold_lost_step(const BeginRequest& claim, const StoreDeadline& deadline,
                           const std::shared_ptr<const void>& call) const;
@@ -62,6 +65,7 @@ private:
     std::unique_ptr<const StepRun::Offer> offer_;
     bool is_offer_open_ = false;
     bool must_replay_ = false;
+    bool is_second_run_ = false;  ///< see `StepRun::allow_second_run`
     /// An earlier try may have had the effect, so a failure of this one is no evidence that there is none.
     bool repeats_unknown_try_ = false;
 };

@@ -12,7 +12,8 @@ protocol::Action UnprotectedMachine::on(const protocol::Event& event) {
     action.recorded = false;
     switch (event.kind) {
         case Event::Kind::start:
-            if (!ctx_.keyed && settings.enforcement != Enforcement::off && !observer_.has_verdict())
+            if (!ctx_.keyed && !ctx_.request->step && settings.enforcement != Enforcement::off &&
+                !observer_.has_verdict())
                 ctx_.metrics().keyless.add();
             if (ctx_.keyed && settings.enforcement == Enforcement::observe && observer_.start()) {
                 // Another instance may already enforce, so the store may have a record.

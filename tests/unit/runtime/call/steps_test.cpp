@@ -218,7 +218,9 @@ TEST_F(Steps, each_item_of_an_independent_step_runs_once_in_any_order) {
     ship({"c", "b", "a"});
     EXPECT_EQ(effects_.size(), 3U);
     EXPECT_THAT(failure_of(ship({"a", "a"})), HasSubstr("called twice for one item"));
-    EXPECT_THAT(failure_of(ship({std::string(257, 'x')})), HasSubstr("more than 256 bytes"));
+    const std::string long_item(300, 'x');
+    for (int attempt = 0; attempt < 2; ++attempt) ship({"a", "b", "c", long_item + "1", long_item + "2"});
+    EXPECT_EQ(effects_.size(), 5U);
 }
 
 TEST_F(Steps, a_request_resumes_after_the_retention_of_its_finished_steps) {

@@ -102,13 +102,12 @@ private:
                 copy.headers.insert(copy.headers.end(), cors.begin(), cors.end());
                 send(to_drogon(std::move(copy), error));
             };
-            is_from_exception ? send_error(response) : ask_exception_handler(served.failure, call->request, send_error);
+            ask_exception_handler(served.failure, call->request, send_error);
         }
 
         std::shared_ptr<BoundCall> call;
         std::weak_ptr<const Endpoint> endpoint;  ///< weak, because the engine's destructor waits for its calls
         ::drogon::HttpResponsePtr response = {};
-        bool is_from_exception = false;
     };
 
     /// A run that ends through a `Completion`. The handler's callbacks own it, so dropping them abandons the attempt.
@@ -152,19 +151,8 @@ private:
             return lazy != nullptr && lazy->was_rolled_back_by_body();
         }
 
-        /// If the application calls the exception a client error, that response is the request's result.
         void fail(const std::exception_ptr& failure) {
-            if (has_ended.exchange(true)) return;
-            const auto endpoint = exchange->endpoint.lock();
-            if (!endpoint || !endpoint->route_.may_be_refusal(failure)) return completion.fail(failure);
-            ask_exception_handler(failure, exchange->call->request,
-                                  [endpoint, failure, exchange = exchange,
-                                   completion = completion](const ::drogon::HttpResponsePtr& error) {
-                                      if (!error || std::exchange(exchange->is_from_exception, true)) return;
-                                      Response response = to_response(exchange->response = error);
-                                      endpoint->route_.is_refusal(response) ? completion.answer(std::move(response))
-                                                                            : completion.fail(failure);
-                                  });
+            if (!has_ended.exchange(true)) completion.fail(failure);
         }
 
         std::shared_ptr<Exchange> exchange;
