@@ -164,7 +164,8 @@ Action action_of(const ApiCall& call, std::optional<RecordStatus> seen_status = 
 std::string last_done_action(const Admin& admin, const std::string& record_id) {
     const auto entries = admin.audit({.record_id = record_id});
     if (!entries) return "null";
-    const auto done = std::ranges::find(*entries, "done", &AuditEntry::result);
+    const auto done = std::ranges::find_if(
+        *entries, [&](const AuditEntry& entry) { return entry.result == "done" && entry.record_id == record_id; });
     return done == entries->end() ? "null" : to_json(*done);
 }
 

@@ -30,6 +30,9 @@ Result<std::set<std::string>> records_named(const Admin& admin, const std::strin
     std::set<std::string> ids(indexed->begin(), indexed->end());
     for (const RecordView& view : found->records)
         if (is_name_of(view, text) || is_field_of(view, text)) ids.insert(view.id);
+    const auto steps = settled_step_ids(admin, {ids.begin(), ids.end()});
+    if (!steps) return steps.error();
+    ids.insert_range(*steps);
     return ids;
 }
 

@@ -5,6 +5,8 @@
 #include "base/json_writer.hpp"
 #include "payload/response_size.hpp"
 #include "payload/standing_entry.hpp"
+#include "payload/step_journal.hpp"
+#include "public/refusals.hpp"
 #include "runtime/engine/fleet_checks.hpp"
 #include "runtime/maintenance/ended_leases.hpp"
 #include "runtime/reporting/place_note.hpp"
@@ -34,6 +36,33 @@ bool is_json(std::string_view text) {
     boost::system::error_code error;
     (void)boost::json::parse(text, error, {}, options);
     return !error || error == boost::json::error::too_deep;
+}
+
+/// A type may be given without its package or its outer class.
+bool names_type(std::string given, std::string declared) {
+    std::ranges::replace(given, '$', '.');
+    std::ranges::replace(declared, '$', '.');
+    return declared == given || (!given.contains('.') && declared.ends_with("." + given));
+}
+
+Result<void> fit_to_step(const runtime::OperationNote& operation, Resolution& resolution) {
+    Response& response = resolution.response;
+    if (resolution.kind == Resolution::Kind::happened && response.body.empty()) {
+        if (operation.values != runtime::ValueForm::none)
+            return invalid(
+                "a step needs its value, because the retry continues with it",
+                "give the value that the step would have returned as the body, or null if it returns nothing");
+        response.body = "null";
+    }
+    if (resolution.kind != Resolution::Kind::refused) return {};
+    payload::set_mark(response, payload::operator_header);
+    const std::string type(runtime::stored_type_of(response));
+    const std::vector<std::string>& declared = operation.value_description.refusal_types;
+    const auto is_named = [&](const std::string& one) { return names_type(type, one); };
+    if (type.empty() || declared.empty() || std::ranges::any_of(declared, is_named)) return {};
+    std::string hint = "leave the type out, or give one of";
+    for (const std::string& one : declared) hint += (&one == &declared.front() ? " " : ", ") + one;
+    return invalid("the step neither lists nor declares the exception " + type, std::move(hint));
 }
 
 }  // namespace
@@ -90,8 +119,11 @@ Result<void> check_response(Admin::State& state, const runtime::OperationNote& o
     return {};
 }
 
-Result<Resolution> fit_to_program(Admin::State& state, const runtime::OperationNote& operation, Resolution resolution) {
+Result<Resolution> fit_to_program(Admin::State& state, const runtime::OperationNote& operation, const RecordView& view,
+                                  Resolution resolution) {
     Response& response = resolution.response;
+    if (view.parent)
+        if (auto fits = fit_to_step(operation, resolution); !fits) return std::move(fits).error();
     if (resolution.kind == Resolution::Kind::refused && response.status >= 100 && response.status < 400)
         return invalid("a refusal cannot have the status " + std::to_string(response.status) +
                            ", because clients would not see an error",
@@ -109,12 +141,6 @@ Result<Resolution> fit_to_program(Admin::State& state, const runtime::OperationN
     if (const std::string objection = here ? here->values.objection(response) : ""; !objection.empty())
         return invalid(base::valid_text(objection, 2'000));
     return resolution;
-}
-
-Result<void> check_step_value(const RecordView& view, const Resolution& resolution) {
-    if (!view.parent || resolution.kind != Resolution::Kind::happened || !resolution.response.body.empty()) return {};
-    return invalid("a step needs its value, because the retry continues with it",
-                   "give the value that the step would have returned as the body, or null if it returns nothing");
 }
 
 Result<bool> ensure_unknown(const runtime::RecordTarget& target, Record& record) {
@@ -152,8 +178,13 @@ void index_settled(Admin::State& state, const runtime::OperationNote& operation,
                    std::span<const RecordView* const> views) {
     std::vector<SearchEntry> entries;
     const bool sealing = operation.sealed || state.core.context()->sealing->on();
-    for (const RecordView* view : views)
+    for (const RecordView* view : views) {
         runtime::append_entries(entries, *view, operation.info.retention.count(), sealing);
+        if (view->parent)
+            entries.push_back({view->record.trace_id,
+                               {runtime::id_tag(view->id), runtime::settled_step_tag(view->parent->record_id), 0},
+                               entries.back().keep_millis});
+    }
     if (entries.empty()) return;
     (void)state.notes().client().run(
         [&](AdminSession& session, Deadline deadline) { return runtime::add_all_entries(session, entries, deadline); });

@@ -24,10 +24,8 @@ Result<void> check_response(Admin::State& state, const runtime::OperationNote& o
                             const Response& response);
 
 /// Returns the outcome as the operation's program can replay it. Only that program's own engine knows its types.
-Result<Resolution> fit_to_program(Admin::State& state, const runtime::OperationNote& operation, Resolution resolution);
-
-/// Checks that a step is settled as happened only with a value.
-Result<void> check_step_value(const RecordView& view, const Resolution& resolution);
+Result<Resolution> fit_to_program(Admin::State& state, const runtime::OperationNote& operation, const RecordView& view,
+                                  Resolution resolution);
 
 /// Makes such a record UNKNOWN, if it is not yet. Returns false if it has changed, or its lease was renewed.
 Result<bool> ensure_unknown(const runtime::RecordTarget& target, Record& record);

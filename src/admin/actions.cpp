@@ -7,6 +7,7 @@
 #include "admin/server_errors/correction.hpp"
 #include "admin/server_errors/settle.hpp"
 #include "admin/step_records.hpp"
+#include "admin/steps/standing_effects.hpp"
 #include "base/ascii.hpp"
 #include "base/json_writer.hpp"
 #include "identify/upgrade.hpp"
@@ -201,11 +202,10 @@ Result<bool> is_correction(const Change& change, const Resolution& resolution) {
 Result<Resolution> checked_outcome(const Change& change, const Resolution& given, bool corrects) {
     auto outcome = corrects ? complete_correction(change.found.view, change.action, given) : given;
     if (!outcome) return outcome;
-    if (auto has_value = check_step_value(change.found.view, *outcome); !has_value) return std::move(has_value).error();
     if (given.kind != Resolution::Kind::did_not_happen)
         if (auto fits = check_response(change.state, change.operation, change.found.table, outcome->response); !fits)
             return std::move(fits).error();
-    return fit_to_program(change.state, change.operation, *std::move(outcome));
+    return fit_to_program(change.state, change.operation, change.found.view, *std::move(outcome));
 }
 
 Result<Kind> await_answer(Admin::State& state, const runtime::Question& question, AuditTrail& trail) {
@@ -274,7 +274,10 @@ Result<ActionResult> Admin::settle(const Action& action, const Resolution& resol
         return admin::replace_response(*change, *outcome, admin::replaced_error_detail(change->found.view));
     if (*corrects) return admin::replace_response(*change, *outcome, admin::replaced_response_detail);
     return change->decide(runtime::audit_action(resolution.kind), [&](const Record& record, admin::AuditTrail&) {
-        const auto settled = runtime::settle_record(change->target(), record, *outcome, action.reason);
+        const auto settle = [&] { return runtime::settle_record(change->target(), record, *outcome, action.reason); };
+        const auto settled = admin::is_failure(*outcome)
+                                 ? admin::end_with_effects_listed(*state_, change->fleet, change->found.view, settle)
+                                 : settle();
         if (settled && *settled) change->index();
         return admin::kind_of(settled);
     });
@@ -330,8 +333,10 @@ Result<ActionResult> Admin::purge(const Action& action) const {
         !added)
         return std::move(added).error();
     auto result = change->run("purge", !change->needs_seen_status(), [&](admin::AuditTrail&) {
-        return admin::kind_of(runtime::purge_record(target, state_->core.scheduler(), action.reason,
-                                                    action.seen_version, change->record().status));
+        return admin::kind_of(admin::end_with_effects_listed(*state_, change->fleet, change->found.view, [&] {
+            return runtime::purge_record(target, state_->core.scheduler(), action.reason, action.seen_version,
+                                         change->record().status);
+        }));
     });
     if (!result && result.error().code() == "lock-left")  // this engine might not run maintenance
         return std::move(result).error().with_hint("the lock expires after one lease");

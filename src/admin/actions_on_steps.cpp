@@ -9,6 +9,7 @@
 #include "runtime/maintenance/ended_leases.hpp"
 #include "runtime/maintenance/step_lookup.hpp"
 #include "runtime/maintenance/stored_records.hpp"
+#include "runtime/reporting/record_notes.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -91,6 +92,7 @@ Result<bool> replace_step_result(const runtime::RecordTarget& target, const Loca
     std::optional<Response> old = std::exchange(record.response, std::nullopt);
     record.status = runtime::settled_status(resolution.kind);
     record.owner = base::new_owner_id();
+    ++record.version;  // so that a second correction of what was seen is stale
     record.update_time = std::max(record.now, record.update_time + 1);
     record.expire_time = std::max<StoreMillis>(record.expire_time, record.now + target.retention.count());
     const payload::Sealer& sealer = *target.engine.sealing;
@@ -102,7 +104,7 @@ Result<bool> replace_step_result(const runtime::RecordTarget& target, const Loca
     }
     auto replaced = runtime::replace_stored_record(table, seen, record);
     if (!replaced || !*replaced) return replaced;
-    if (old && sealer.open(*old, record.trace_id, record.version)) target.engine.answer_files.drop(*old);
+    if (old && sealer.open(*old, record.trace_id, seen.version)) target.engine.answer_files.drop(*old);
     return true;
 }
 
@@ -141,6 +143,7 @@ Result<bool> correct_step(Admin::State& state, const Fleet& fleet, const Located
     const auto target = target_of(state, operation_of(state, fleet, seen.operation), step.table, seen);
     return change_journal(state, fleet, request, [&](payload::StepJournal& journal) {
         auto replaced = replace_step_result(target, step, resolution);
+        if (replaced && *replaced) (void)runtime::copy_cause(state.notes(), seen, seen.version + 1);
         if (!replaced || !*replaced || runtime::settled_status(resolution.kind) == seen.status) return replaced;
         // The next attempt must take the outcome from the step's record.
         for (payload::JournalEntry& entry : journal.entries) {

@@ -91,12 +91,28 @@ bool Fleet::has_steps(std::string_view operation) const {
     return known != operations.end() && !known->second.info.steps.empty();
 }
 
+std::string Fleet::request_of(std::string_view operation) const {
+    const std::string_view name = config::without_service(operation);
+    const std::size_t dot = name.rfind('.');
+    if (dot == std::string_view::npos) return {};
+    const auto request = operations.find(std::string(name.substr(0, dot)).append(operation.substr(name.size())));
+    const bool lists_it =
+        request != operations.end() && std::ranges::contains(request->second.info.steps, name.substr(dot + 1));
+    return lists_it ? request->first : std::string();
+}
+
+const Table* Fleet::table_of(const RecordView& view) const {
+    const auto found = std::ranges::find(tables, config::TableName{view.data_source, view.table}, &Table::name);
+    return found == tables.end() ? nullptr : &*found;
+}
+
 RecordView Fleet::view(Record record, const Table& table, bool archived) const {
     RecordView view = runtime::view_of(std::move(record), runtime::ViewFor::operators);
     view.data_source = table.name.data_source;
     view.table = table.name.table;
     view.archived = archived;
     if (view.standing) return view;
+    if (view.parent) view.parent->operation = request_of(view.record.operation);
     const auto operation = operations.find(view.record.operation);
     view.has_resolver = operation != operations.end() && operation->second.info.has_resolver;
     if (operation != operations.end()) view.return_value = operation->second.return_value();

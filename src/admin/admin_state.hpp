@@ -31,6 +31,10 @@ struct Fleet {
 
     bool is_atomic(std::string_view operation) const;
     bool has_steps(std::string_view operation) const;
+    /// Returns the operation that lists this one as a step; empty if there is none.
+    std::string request_of(std::string_view operation) const;
+    /// Null if the view is from an earlier survey, and its table is gone.
+    const Table* table_of(const RecordView& view) const;
     /// Builds the view of an opened record, without its cause.
     RecordView view(Record record, const Table& table, bool archived) const;
     /// Decides `RecordView::rows_missing`.

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The members of Engine that find a record by its request.
+#include "admin/steps/standing_effects.hpp"
 #include "identify/senders/field_marks.hpp"
 #include "nebis/engine.hpp"
 #include "payload/record_details.hpp"
@@ -47,13 +48,28 @@ void audit_if_possible(runtime::Core& core, const RecordTarget& target, std::str
     (void)core.notes().put_audit(entry);
 }
 
-Result<bool> purge_by_request(runtime::Core& core, const Operation& operation, const Request& request,
+/// Runs `end`, which makes a request fail or deletes it.
+Result<bool> end_request(const Engine& engine, const Operation& operation, const RecordTarget& target,
+                         const std::function<Result<bool>()>& end) {
+    if (operation.state()->settings.steps.empty()) return end();
+    Admin::State state(engine);
+    const auto fleet = state.fleet();
+    if (!fleet) return fleet.error();
+    const auto found = admin::find_live(*fleet, target.trace_id);
+    if (!found) return found.error();
+    return *found ? admin::end_with_effects_listed(state, *fleet, (*found)->view, end) : end();
+}
+
+Result<bool> purge_by_request(const Engine& engine, const Operation& operation, const Request& request,
                               std::string_view reason, std::optional<std::uint64_t> seen_version,
                               std::optional<RecordStatus> seen_status) {
     if (reason.empty()) return Error(ErrorKind::rejected_input, "purging a record requires a reason for the audit log");
+    runtime::Core& core = *engine.core();
     const auto target = target_of(core, operation, request);
     if (!target) return target.error();
-    auto purged = runtime::purge_record(*target, core.scheduler(), reason, seen_version, seen_status);
+    auto purged = end_request(engine, operation, *target, [&] {
+        return runtime::purge_record(*target, core.scheduler(), reason, seen_version, seen_status);
+    });
     if (purged ? *purged : purged.error().code() == "lock-left")
         audit_if_possible(core, *target, "purge", seen_version.value_or(0), reason);
     return purged;
@@ -98,7 +114,8 @@ Result<bool> Engine::settle(const Operation& operation, const Request& request, 
     const bool rows_missing =
         (*seen)->status == RecordStatus::unknown && runtime::may_lack_rows(operation.state()->has_own_rows, **seen);
     if (auto rows = runtime::check_rows(rows_missing, resolution); !rows) return std::move(rows).error();
-    auto settled = runtime::settle_record(*target, **seen, resolution, reason);
+    const auto write = [&] { return runtime::settle_record(*target, **seen, resolution, reason); };
+    auto settled = admin::is_failure(resolution) ? end_request(*this, operation, *target, write) : write();
     if (settled && *settled)
         audit_if_possible(*core_, *target, runtime::audit_action(resolution.kind), (*seen)->version, reason);
     return settled;
@@ -106,12 +123,12 @@ Result<bool> Engine::settle(const Operation& operation, const Request& request, 
 
 Result<bool> Engine::purge(const Operation& operation, const Request& request, std::string_view reason,
                            std::optional<std::uint64_t> seen_version) const {
-    return purge_by_request(*core_, operation, request, reason, seen_version, std::nullopt);
+    return purge_by_request(*this, operation, request, reason, seen_version, std::nullopt);
 }
 
 Result<bool> Engine::purge(const Operation& operation, const Request& request, std::string_view reason,
                            std::uint64_t seen_version, RecordStatus seen_status) const {
-    return purge_by_request(*core_, operation, request, reason, seen_version, seen_status);
+    return purge_by_request(*this, operation, request, reason, seen_version, seen_status);
 }
 
 }  // namespace nebis

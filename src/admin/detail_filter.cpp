@@ -7,6 +7,7 @@
 #include "base/number.hpp"
 #include "payload/record_details.hpp"
 #include "runtime/reporting/record_notes.hpp"
+#include "telemetry/duplicate_counter.hpp"
 
 #include <algorithm>
 
@@ -28,11 +29,24 @@ bool has_part(std::string_view text, std::string_view part, TextMatch how) {
 }  // namespace
 
 bool has_caller(const RecordView& view, std::string_view caller) {
-    return view.caller == caller || (!view.tenant.empty() && view.tenant + "/" + view.caller == caller);
+    return view.caller == caller || (!view.tenant.empty() && view.tenant + "/" + view.caller == caller) ||
+           (caller.contains('#') && telemetry::caller_label(view.tenant, view.caller) == caller);
+}
+
+bool is_same_value(std::string_view stored, std::string_view given) {
+    return base::equal_ignoring_case(runtime::comparable_field(stored), runtime::comparable_field(base::trim(given)));
+}
+
+bool has_field(const RecordView& view, const Header& wanted) {
+    return std::ranges::any_of(view.fields, [&](const Header& field) {
+        return base::equal_ignoring_case(field.name, base::trim(wanted.name)) &&
+               is_same_value(field.value, wanted.value);
+    });
 }
 
 bool mentions(const RecordView& view, std::string_view text, TextMatch how) {
     return has_part(view.key, text, how) || has_part(view.path, text, how) ||
+           (view.parent && has_part(view.parent->key, text, how)) ||
            (view.path.find('%') != std::string::npos && has_part(base::percent_decoded(view.path), text, how)) ||
            std::ranges::any_of(view.fields, [&](const Header& field) { return has_part(field.value, text, how); });
 }
@@ -63,15 +77,12 @@ bool DetailFilter::needs_details(const RecordView& view) const {
 }
 
 bool DetailFilter::matches_request(const RecordView& view) const {
-    const auto has_field = [&](const Header& wanted) {
-        const auto found = std::ranges::find(view.fields, base::trim(wanted.name), &Header::name);
-        return found != view.fields.end() &&
-               runtime::comparable_field(found->value) == runtime::comparable_field(base::trim(wanted.value));
-    };
-    return (!filter_->unsettled || view.awaits_outcome) && (!filter_->unfinished || view.is_unfinished()) &&
-           (!filter_->standing || view.awaits_acknowledgement()) &&
+    const bool is_of_request =
+        request_.empty() || view.record.operation == request_ || (view.parent && view.parent->operation == request_);
+    return is_of_request && (!filter_->unsettled || view.awaits_outcome) &&
+           (!filter_->unfinished || view.is_unfinished()) && (!filter_->standing || view.awaits_acknowledgement()) &&
            (filter_->caller.empty() || has_caller(view, filter_->caller)) &&
-           std::ranges::all_of(filter_->fields, has_field) &&
+           std::ranges::all_of(filter_->fields, [&](const Header& field) { return has_field(view, field); }) &&
            (filter_->contains.empty() || mentions(view, base::trim(filter_->contains), TextMatch::anywhere));
 }
 

@@ -81,6 +81,7 @@ std::string step_json(const StepView& step) {
         .raw("created", text_or_null(started, format_time(step.create_time)))
         .raw("updated", text_or_null(started, format_time(step.update_time)))
         .flag("started", started || step.started)
+        .flag("may_have_effect", step.may_have_effect)
         .flag("failure_is_final", step.failure_is_final)
         .raw("difference", text_or_null(!step.difference.empty(), step.difference))
         .str();
@@ -123,6 +124,9 @@ std::string parent_json(const std::optional<StepParent>& parent) {
         .text("id", parent->record_id)
         .text("item", parent->item)
         .flag("correctable", parent->correctable)
+        .raw("key", text_or_null(!parent->key.empty(), parent->key))
+        .raw("operation", text_or_null(!parent->operation.empty(), parent->operation))
+        .flag("open", parent->is_open)
         .str();
 }
 
@@ -132,6 +136,7 @@ std::string return_value_json(const std::optional<ReturnValue>& value) {
         .flag("void", value->is_void)
         .text("shape", value->shape)
         .flag("has_status", value->has_status)
+        .array("refusal_types", value->refusal_types, base::json_string)
         .str();
 }
 
@@ -351,6 +356,7 @@ std::string to_json(const FleetStatus& status) {
         .array("abandoned", status.abandoned, open)
         .array("unfinished", status.unfinished, open)
         .array("standing", status.standing, open)
+        .array("problems", status.problems, open)
         .number("unknown", unknown)
         .number("processing", processing)
         .number("count_limit", BacklogCensus::most_rows)

@@ -2,6 +2,7 @@
 #include "admin/listing.hpp"
 
 #include "admin/audit/details.hpp"
+#include "admin/step_records.hpp"
 #include "base/ascii.hpp"
 #include "base/number.hpp"
 #include "config/key_names.hpp"
@@ -125,7 +126,7 @@ Result<RecordPage> list_page(Admin::State& state, const Fleet& fleet, const Reco
     if (filter.limit < 1 || filter.limit > max_page) return invalid("the limit must be from 1 to 1000");
     if (!base::is_printable(filter.operation) || filter.operation.size() > 255)
         return invalid("the name of an operation has only printable ASCII characters");
-    const auto details = DetailFilter::of(filter);
+    auto details = DetailFilter::of(filter);
     if (!details) return details.error();
     RecordQuery query{fleet.stored_name(filter.operation, state.core.context()->settings),
                       filter.statuses,
@@ -136,6 +137,8 @@ Result<RecordPage> list_page(Admin::State& state, const Fleet& fleet, const Reco
                       {},
                       (details->empty() ? filter.limit : max_page) + 1,
                       true};
+    if (filter.unsettled && fleet.has_steps(query.operation))
+        details->limit_to_request(std::exchange(query.operation, {}));
     if (filter.standing && !query.operation.empty())
         query.operation = payload::standing_entry_operation(query.operation);
     if ((filter.unsettled || filter.unfinished || filter.standing) && query.statuses.empty())
@@ -165,7 +168,11 @@ Result<RecordPage> Admin::list(const RecordFilter& filter) const {
     if (!fleet) return fleet.error();
     auto page = admin::list_page(*state_, *fleet, filter);
     if (!page) return page;
-    for (const RecordView& view : page->records) state_->remember(view);
+    for (RecordView& view : page->records) {
+        state_->remember(view);
+        if (!filter.unfinished || !view.bodies_error.empty()) continue;
+        if (auto added = admin::add_steps(*state_, *fleet, view); !added) return std::move(added).error();
+    }
     runtime::add_causes(fleet->has_notes ? &state_->notes() : nullptr, page->records);
     return page;
 }
@@ -222,10 +229,21 @@ Result<std::vector<AuditEntry>> Admin::audit(const AuditQuery& query) const {
     if (!is_hex(query.before, 32)) return admin::invalid("the cursor is invalid");
     AuditQuery stored = query;
     std::ranges::transform(stored.record_id, stored.record_id.begin(), base::lower);
-    auto entries = state_->notes().client().run(
-        [&](AdminSession& session, Deadline deadline) { return session.audit(stored, deadline); });
-    if (entries) std::ranges::for_each(*entries, admin::name_correction);
-    return entries;
+    auto ids = stored.record_id.empty() ? std::vector<std::string>() : settled_step_ids(*this, {stored.record_id});
+    if (!ids) return std::move(ids).error();
+    ids->push_back(stored.record_id);
+    std::vector<AuditEntry> all;
+    for (std::string& id : *ids) {
+        stored.record_id = std::move(id);
+        const auto entries = state_->notes().client().run(
+            [&](AdminSession& session, Deadline deadline) { return session.audit(stored, deadline); });
+        if (!entries) return entries.error();
+        all.append_range(*entries);
+    }
+    std::ranges::sort(all, std::greater(), &AuditEntry::id);
+    all.resize(std::min(all.size(), query.limit));
+    std::ranges::for_each(all, admin::name_correction);
+    return all;
 }
 
 }  // namespace nebis

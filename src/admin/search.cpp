@@ -37,7 +37,9 @@ public:
         if (!id_.empty()) all.push_back(runtime::id_tag(id_));
         return all;
     }
-    std::int64_t field_tag() const { return runtime::field_tag(forms_.back()); }
+    std::array<std::int64_t, 2> field_tags() const {
+        return {runtime::field_tag(forms_.back()), runtime::field_tag(as_field().value)};
+    }
     const std::string& id() const noexcept { return id_; }
 
     bool matches(const RecordView& view) const {
@@ -48,11 +50,12 @@ public:
                });
     }
 
+    /// The key of its request leads to an open step as a business field does.
     bool is_field_of(const RecordView& view) const {
-        return std::ranges::any_of(view.fields, [&](const Header& field) {
-            return base::equal_ignoring_case(runtime::comparable_field(field.value),
-                                             runtime::comparable_field(forms_.back()));
-        });
+        const std::string& text = forms_.back();
+        const auto has_value = [&](const Header& field) { return is_same_value(field.value, text); };
+        return std::ranges::any_of(view.fields, has_value) || (text.contains('=') && has_field(view, as_field())) ||
+               (view.parent && view.awaits_outcome && !text.empty() && view.parent->key == text);
     }
 
     /// Only whole words count, so that order 1 does not find order 10.
@@ -62,6 +65,13 @@ public:
     }
 
 private:
+    /// Reads "order=SO-1".
+    Header as_field() const {
+        std::string_view value = forms_.back();
+        const std::string_view name = value.contains('=') ? base::next_piece(value, '=') : "";
+        return {std::string(name), std::string(base::trim(value))};
+    }
+
     std::vector<std::string> forms_;
     std::string id_;  ///< empty if the text cannot be a record id
 };
@@ -160,8 +170,7 @@ Result<RecordPage> page_of(Admin::State& state, const Fleet& fleet, const Search
 
 /// What the index and the open records show. Only a record id is known to have no further match.
 Result<RecordPage> quick_page(Admin::State& state, const Fleet& fleet, const SearchText& text, Matches& matches) {
-    const std::int64_t tag = text.field_tag();
-    const auto with_field = indexed(state, fleet, {&tag, 1}, 4 * max_matches);
+    const auto with_field = indexed(state, fleet, text.field_tags(), 4 * max_matches);
     if (!with_field) return with_field.error();
     matches.with_field.insert(matches.with_field.end(), with_field->begin(), with_field->end());
     auto page = page_of(state, fleet, text, matches, false);
@@ -223,13 +232,16 @@ Result<RecordView> Admin::show(std::string_view record_id) const {
     if (!fleet) return fleet.error();
     auto found = state_->locate_id(*fleet, record_id);
     if (!found) return std::move(found).error();
-    if (auto added = admin::add_steps(*state_, *fleet, *found); !added) return std::move(added).error();
+    if (auto added = admin::add_steps(*state_, *fleet, found->view); !added) return std::move(added).error();
     const auto settled = admin::has_settled_response(*state_, found->view);
     found->view.correctable = settled && *settled;
     if (auto& parent = found->view.parent) {
         const auto correctable = admin::is_correctable(*state_, *fleet, found->view);
         if (!correctable) return correctable.error();
         parent->correctable = *correctable;
+        const auto is_open = admin::is_needed_by_request(*fleet, found->view);
+        if (!is_open) return is_open.error();
+        parent->is_open = *is_open;
         RecordView request;
         request.id = parent->record_id;
         request.record.trace_id = parent->trace_id;
@@ -269,6 +281,16 @@ Result<std::vector<std::string>> indexed_record_ids(const Admin& admin, std::str
     if (!ids) return ids;
     std::ranges::transform(*ids, ids->begin(), telemetry::key_hash);
     if (!wanted.id().empty() && std::ranges::count(*ids, wanted.id()) == 0) ids->push_back(wanted.id());
+    return ids;
+}
+
+Result<std::vector<std::string>> settled_step_ids(const Admin& admin, const std::vector<std::string>& request_ids) {
+    std::vector<std::int64_t> tags(request_ids.size());
+    std::ranges::transform(request_ids, tags.begin(), runtime::settled_step_tag);
+    admin::Fleet fleet;
+    fleet.has_notes = true;
+    auto ids = admin::indexed(admin.state(), fleet, tags, 4 * admin::max_matches);
+    if (ids) std::ranges::transform(*ids, ids->begin(), telemetry::key_hash);
     return ids;
 }
 

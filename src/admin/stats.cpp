@@ -17,6 +17,9 @@ using runtime::SummaryPeriod;
 constexpr std::size_t top_size = 20;
 constexpr const SummaryPeriod &by_minute = runtime::summary_periods[0], &by_hour = runtime::summary_periods[1];
 
+/// Says whether an operation counts.
+using Selection = std::function<bool(const std::string& operation)>;
+
 struct Totals {
     const SummaryPeriod* period = nullptr;
     StoreMillis from = 0;
@@ -27,7 +30,7 @@ struct Totals {
 
 /// Starts with the period that contains `from`.
 Result<Totals> add_up(const runtime::NoteStore& notes, const SummaryPeriod& period, StoreMillis from,
-                      std::string_view only) {
+                      const Selection& counts) {
     constexpr std::size_t page_size = 200, max_pages = 25, top_in_memory = 2'000;
     Totals totals{&period, period.start(from), {}, {}, true};
     std::string first = runtime::summary_name(totals.from, {});
@@ -36,7 +39,7 @@ Result<Totals> add_up(const runtime::NoteStore& notes, const SummaryPeriod& peri
         if (!page) return page.error();
         for (const Note& note : *page) {
             for (const auto& [operation, summary] : runtime::read_summary(note)) {
-                if (!only.empty() && operation != only) continue;
+                if (!counts(operation)) continue;
                 totals.operations[operation].add(summary);
                 totals.steps[runtime::summary_start(note)] += summary.counts;
             }
@@ -50,11 +53,11 @@ Result<Totals> add_up(const runtime::NoteStore& notes, const SummaryPeriod& peri
 
 /// Uses the shortest period that covers the range and has few enough summaries.
 Result<Totals> add_up_range(const runtime::NoteStore& notes, std::chrono::milliseconds range, StoreMillis now,
-                            std::string_view only) {
+                            const Selection& counts) {
     for (const SummaryPeriod& period : runtime::summary_periods) {
         const bool last = &period == &runtime::summary_periods.back();
         if (range > period.keep * 7 / 8 && !last) continue;
-        auto totals = add_up(notes, period, now - range.count(), only);
+        auto totals = add_up(notes, period, now - range.count(), counts);
         if (!totals || !totals->truncated || last) return totals;
     }
     return Totals{};
@@ -69,10 +72,10 @@ std::optional<Anomaly::Kind> judge(const RequestCounts& recent, std::uint64_t us
     return std::nullopt;
 }
 
-Result<std::vector<Anomaly>> find_anomalies(const runtime::NoteStore& notes, StoreMillis now, std::string_view only) {
-    const auto recent = add_up(notes, by_minute, now - 15 * by_minute.length.count(), only);
+Result<std::vector<Anomaly>> find_anomalies(const runtime::NoteStore& notes, StoreMillis now, const Selection& counts) {
+    const auto recent = add_up(notes, by_minute, now - 15 * by_minute.length.count(), counts);
     if (!recent) return recent.error();
-    auto day = add_up(notes, by_hour, now - 24 * by_hour.length.count(), only);
+    auto day = add_up(notes, by_hour, now - 24 * by_hour.length.count(), counts);
     if (!day) return std::move(day).error();
     std::vector<Anomaly> anomalies;
     if (recent->truncated) return anomalies;
@@ -124,9 +127,13 @@ Result<Stats> Admin::stats(std::chrono::milliseconds range, std::string_view ope
     if (!fleet) return fleet.error();
     const runtime::NoteStore& notes = state_->notes();
     const std::string only = fleet->stored_name(operation, state_->core.context()->settings);
+    // A step is no request of its own.
+    const auto counts = [&](const std::string& name) {
+        return only.empty() ? fleet->request_of(name).empty() : name == only;
+    };
     Stats stats;
     stats.to = runtime::wall_clock();
-    auto totals = admin::add_up_range(notes, range, stats.to, only);
+    auto totals = admin::add_up_range(notes, range, stats.to, counts);
     if (!totals) return std::move(totals).error();
     stats.from = totals->from;
     stats.step = totals->period->length;
@@ -152,7 +159,7 @@ Result<Stats> Admin::stats(std::chrono::milliseconds range, std::string_view ope
     admin::keep_top(stats.callers);
     admin::keep_top(stats.keys);
     if (auto added = admin::add_keys(*state_, *fleet, stats.keys); !added) return std::move(added).error();
-    auto anomalies = admin::find_anomalies(notes, stats.to, only);
+    auto anomalies = admin::find_anomalies(notes, stats.to, counts);
     if (!anomalies) return std::move(anomalies).error();
     stats.anomalies = *std::move(anomalies);
     return stats;
@@ -161,9 +168,9 @@ Result<Stats> Admin::stats(std::chrono::milliseconds range, std::string_view ope
 Result<std::vector<OperationInfo>> Admin::operations() const {
     const auto fleet = state_->fleet();
     if (!fleet) return fleet.error();
-    auto day = fleet->has_notes
-                   ? admin::add_up_range(state_->notes(), std::chrono::hours(24), runtime::wall_clock(), {})
-                   : admin::Totals{};
+    auto day = fleet->has_notes ? admin::add_up_range(state_->notes(), std::chrono::hours(24), runtime::wall_clock(),
+                                                      [](const std::string&) { return true; })
+                                : admin::Totals{};
     if (!day) return std::move(day).error();
     std::vector<OperationInfo> all;
     for (const auto& [name, note] : fleet->operations) {

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "admin/admin_state.hpp"
+#include "admin/listing.hpp"
 #include "payload/standing_entry.hpp"
 #include "runtime/maintenance/ended_leases.hpp"
 #include "runtime/maintenance/held_keys.hpp"
 
 #include <algorithm>
+#include <map>
+#include <set>
 #include <utility>
 
 namespace nebis {
@@ -88,6 +90,38 @@ FleetStatus::Backend probe_table(const Fleet& fleet, const Table& table, FleetSt
     return backend;
 }
 
+/// Returns how many of each operation's unknown steps belong to a request that is counted already.
+std::map<std::string, std::size_t> repeated_problems(Admin::State& state, const Fleet& fleet) {
+    std::map<std::string, std::size_t> repeated;
+    const RecordFilter open{
+        .statuses = {RecordStatus::processing, RecordStatus::unknown}, .oldest_first = true, .limit = 1'000};
+    const auto page = list_page(state, fleet, open, Statuses::skipped);
+    if (!page) return repeated;
+    std::set<std::string> requests;
+    for (const RecordView& view : page->records)
+        if (view.is_unfinished()) requests.insert(view.id);
+    for (const RecordView& view : page->records)
+        if (view.parent && view.awaits_outcome && !requests.insert(view.parent->record_id).second)
+            ++repeated[view.parent->operation];
+    return repeated;
+}
+
+void count_problems(Admin::State& state, const Fleet& fleet, FleetStatus& status) {
+    bool has_step = false;
+    for (const auto* list : {&status.open, &status.abandoned, &status.unfinished, &status.standing}) {
+        for (const Backlog::Open& open : *list) {
+            if (list == &status.open && open.status != RecordStatus::unknown) continue;
+            const std::string request = fleet.request_of(open.operation);
+            has_step = has_step || !request.empty();
+            add_open(status.problems, {request.empty() ? open.operation : request, RecordStatus::unknown, open.records,
+                                       open.oldest_millis});
+        }
+    }
+    if (!has_step) return;
+    auto repeated = repeated_problems(state, fleet);
+    for (Backlog::Open& open : status.problems) open.records -= std::min(open.records - 1, repeated[open.operation]);
+}
+
 }  // namespace
 }  // namespace admin
 
@@ -101,6 +135,7 @@ FleetStatus Admin::status() const {
     }
     for (const admin::Table& table : fleet->tables)
         status.backends.push_back(admin::probe_table(*fleet, table, status));
+    admin::count_problems(*state_, *fleet, status);
     for (const auto& [name, error] : fleet->failed)
         status.backends.push_back({name.data_source + "/" + name.table, {}, false, error.text()});
 

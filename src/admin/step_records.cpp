@@ -18,14 +18,17 @@ constexpr StoreMillis item_time_margin = 60'000;
 
 StepView step_view(const std::string& name, const RecordView& view) {
     const Record& record = view.record;
-    return {name,
-            view.parent ? view.parent->item : "",
-            view.id,
-            record.status,
-            view.awaits_outcome,
-            record.attempts,
-            record.create_time,
-            record.update_time};
+    const bool is_refusal = view.response_status.value_or(0) / 100 == 4 ||
+                            (record.response && payload::returned_by(*record.response) == protocol::Returned::refusal);
+    return {.name = name,
+            .item = view.parent ? view.parent->item : "",
+            .record_id = view.id,
+            .status = record.status,
+            .awaits_outcome = view.awaits_outcome,
+            .attempts = record.attempts,
+            .create_time = record.create_time,
+            .update_time = record.update_time,
+            .may_have_effect = !is_final(record.status) || (record.status == RecordStatus::success && !is_refusal)};
 }
 
 /// Returns false if items may be missing.
@@ -83,6 +86,9 @@ Result<StepView> journalled_step(Admin::State& state, const Fleet& fleet, const 
     StepView step = *found ? step_view(entry.name, (*found)->view) : StepView{.name = entry.name};
     step.item = entry.item;
     step.started = true;
+    if (!*found) step.may_have_effect = entry.state == Entry::State::started || entry.state == Entry::State::finished;
+    if (entry.wrote_nothing || entry.kind == StepKind::lookup || entry.kind == StepKind::optional)
+        step.may_have_effect = false;
     step.failure_is_final = entry.state == Entry::State::failed_for_good;
     if (progress.stopped && entry.difference != Entry::Difference::none)
         step.difference = entry.difference == Entry::Difference::skipped ? "skipped" : "arguments";
@@ -108,12 +114,11 @@ Result<std::vector<StepView>> journalled_steps(Admin::State& state, const Fleet&
 
 }  // namespace
 
-Result<void> add_steps(Admin::State& state, const Fleet& fleet, Located& found) {
-    RecordView& view = found.view;
+Result<void> add_steps(Admin::State& state, const Fleet& fleet, RecordView& view) {
     if (!view.progress) return {};
     payload::StepJournal journal{.complete = false};
     if (!is_final(view.record.status)) {
-        const auto whole = runtime::find_record(*found.table.shard.store, view.record.trace_id);
+        const auto whole = runtime::find_record(*fleet.table_of(view)->shard.store, view.record.trace_id);
         if (!whole) return whole.error();
         if (*whole && !is_final((*whole)->status)) journal = payload::read_journal(**whole);
     }
@@ -140,7 +145,10 @@ Result<bool> was_settled_by_hand(Admin::State& state, const RecordView& step) {
     return std::ranges::any_of(*entries, [&](const AuditEntry& entry) {
         const bool settles =
             entry.action == "happened" || entry.action == "refused" || entry.action == "did-not-happen";
-        return settles && entry.version == step.record.version && entry.result == "done";
+        // Each correction has an entry, and raises the version by one. A new attempt raises it to the time in µs.
+        const bool is_of_attempt =
+            entry.version <= step.record.version && step.record.version - entry.version <= entries->size();
+        return settles && is_of_attempt && entry.result == "done";
     });
 }
 

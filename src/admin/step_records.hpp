@@ -6,8 +6,8 @@
 /// The links between the record of a request and those of its steps.
 namespace nebis::admin {
 
-/// Fills in `found.view.progress->steps`, if the record has steps.
-Result<void> add_steps(Admin::State& state, const Fleet& fleet, Located& found);
+/// Fills in `view.progress->steps`, if the record has steps.
+Result<void> add_steps(Admin::State& state, const Fleet& fleet, RecordView& view);
 
 /// Returns the request of a step, unless it has ended or is running.
 Result<std::optional<Located>> unfinished_request_of(const Fleet& fleet, const RecordView& step);

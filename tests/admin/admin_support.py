@@ -79,10 +79,11 @@ class AdminTest(GatewayTest):
         self.api = Client.with_token(port, page[1] if page else "")
         return self.api
 
-    def start_dashboard(self, *arguments):
+    def start_dashboard(self, *arguments, port=0):
         log = self.folder / "dashboard.log"
         with open(log, "wb") as errors:
-            self.dashboard = self.spawn([NEBIS, "dashboard", "--listen", "127.0.0.1:0", *arguments], stderr=errors)
+            self.dashboard = self.spawn([NEBIS, "dashboard", "--listen", f"127.0.0.1:{port}", *arguments],
+                                        stderr=errors)
 
         def ready():
             assert self.dashboard.poll() is None, log.read_text()

@@ -93,7 +93,7 @@ class Bulk(AdminTest):
         self.lose_orders("abcd")
         before, after, _ = records = self.api.read("records?limit=3")["records"]
         self.assert_result(self.api.act(before, "settle", outcome="happened"))
-        job = self.plan("purge", records=seen(records))
+        job = self.plan("settle", outcome="did-not-happen", records=seen(records))
         self.assertEqual((job["plan"]["count"], job["plan"]["problems"]), (2, 1))
         self.assert_result(self.api.act(after, "settle", outcome="happened"))
         summary = self.ended(self.apply(job))["summary"]

@@ -172,7 +172,9 @@ TEST_F(BulkTest, APurgeDoesNotUndoASettlement) {
     const Request by_id{.verb = Verb::purge, .selection = {{seen.id, seen.record.version, seen.record.status}}};
     const Request by_file{.verb = Verb::purge, .file = File{seen.id}};
     EXPECT_EQ(codes(by_file), "1:open");
-    const Plan earlier = plan(admin_, by_id).value();
+    EXPECT_EQ(codes(by_id), "0:open");
+    const Plan earlier =
+        plan(admin_, {.verb = Verb::purge, .filter = RecordFilter{.statuses = {RecordStatus::unknown}}}).value();
     perform(paid("SO-1", "paid"));
     EXPECT_EQ(perform(earlier).stale, 1U);
     EXPECT_EQ(codes(by_id), "0:stale");

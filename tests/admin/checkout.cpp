@@ -9,10 +9,12 @@
 //     declined    undoes only the reservation of the tea, and returns a 402
 //     own-rows    runs the operation book instead, which has rows and no steps, and prints its key for a provider
 //     typed       the same, and book declares its return value
+//     void, json  like card, and charge declares that it returns nothing, or JSON
 //     serve       sends no request, and runs until its input ends
 #include "../c_api/program.hpp"
 #include "nebis/operators.h"
 
+#include <array>
 #include <csignal>
 #include <iostream>
 
@@ -85,6 +87,11 @@ struct Checkout {
         nebis_operation* const checkout = operation("checkout", {"own-key=order", steps});
         for (const char* step : {"checkout.reserve", "checkout.charge", "checkout.points"})
             operation(step, {"step-of=checkout", "undoes="});
+        nebis_operation* const charge = operation("checkout.charge", {"step-of=checkout", "undoes="});
+        const std::array<const char*, 2> types{"com.shop.CardRefused", nullptr};
+        must(nebis_declare_refusal_types(charge, types.data()));
+        if (variant == "void" || variant == "json")
+            must(nebis_declare_values(charge, variant == "void" ? NEBIS_NO_VALUE : NEBIS_JSON_VALUE, nullptr, nullptr));
         if (variant.empty()) return checkout;
         operation("checkout.transfer", {"step-of=checkout", "undoes="});
         const auto resume = [](void* self, const nebis_abandoned*, nebis_call* call) {

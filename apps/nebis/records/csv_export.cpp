@@ -18,6 +18,8 @@ bool starts_formula(std::string_view text) {
 /// A spreadsheet runs a cell that starts like a formula. Where it splits at ";", a cell can also start after that.
 std::string exported_cell(std::string_view value) {
     const std::string text = escaped(value);
+    if (text.size() > 1 && text[0] == '-' && text.find_first_not_of("0123456789.,", 1) == std::string::npos)
+        return '"' + text + '"';
     std::string cell = "\"";
     for (std::size_t i = 0; i < text.size(); ++i) {
         if ((i == 0 || text[i - 1] == ';') && starts_formula(std::string_view(text).substr(i))) cell += '\'';

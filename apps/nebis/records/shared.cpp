@@ -170,14 +170,15 @@ void print_records(const std::vector<RecordView>& records) {
     for (const RecordView& view : records) {
         const Record& record = view.record;
         const std::string caller = view.tenant.empty() ? view.caller : view.tenant + "/" + view.caller;
+        const std::string& key = view.parent && !view.parent->key.empty() ? view.parent->key : view.key;
         std::string request = view.path;
         for (const Header& field : view.fields)
             request += (request.empty() ? "" : " ") + field.name + "=" + field.value;
         rows.push_back({view.id, record.operation, shown_status(view),
                         view.response_status ? std::to_string(*view.response_status) : "-",
                         short_duration(std::chrono::milliseconds(record.now - record.create_time)),
-                        std::to_string(record.version), caller.empty() ? "-" : caller,
-                        view.key.empty() ? "(hashed)" : view.key, request});
+                        std::to_string(record.version), caller.empty() ? "-" : caller, key.empty() ? "(hashed)" : key,
+                        request});
     }
     print_rows(rows);
 }
@@ -199,6 +200,10 @@ std::vector<Row> record_rows(const RecordView& view) {
     }
     if (view.is_unfinished()) {
         add("stopped", view.progress->stop_reason);
+        for (const StepView& step : view.progress->steps)
+            if (step.may_have_effect)
+                add("effect",
+                    step_label(step) + (step.status == RecordStatus::success ? " has" : " may have") + " happened");
         add("next", next_for_request(*view.progress));
     }
     if (const auto& standing = view.standing) {
@@ -212,6 +217,7 @@ std::vector<Row> record_rows(const RecordView& view) {
     }
     if (view.parent) {
         add("step of", view.parent->record_id);
+        add("request key", view.parent->key);
         add("item", view.parent->item);
     }
     if (const auto& cause = view.cause; cause && !(view.progress && view.progress->stopped)) {

@@ -5,6 +5,7 @@
 #include "admin/bulk/asking.hpp"
 #include "admin/bulk/steps.hpp"
 #include "admin/server_errors/settle.hpp"
+#include "admin/steps/standing_effects.hpp"
 #include "base/json_writer.hpp"
 #include "runtime/backend/parallel.hpp"
 #include "telemetry/audit_id.hpp"
@@ -40,7 +41,7 @@ public:
           author_(author),
           action_id_(action_id),
           summary_(summary),
-          table_(table_of(fleet, steps.front().view)),
+          table_(fleet.table_of(steps.front().view)),
           operation_(admin::operation_of(state, fleet, steps.front().view.record.operation)),
           results_(steps.size(), false) {}
 
@@ -143,7 +144,17 @@ private:
         records.reserve(steps_.size());
         for (std::size_t i = 0; i < steps_.size(); ++i)
             records.push_back({target(i, locks), seen(i).version, seen(i).status});
-        results_ = runtime::purge_records(records, state_.core.scheduler(), author_.reason);
+        const auto remove = [&](std::span<const runtime::SeenRecord> some) {
+            return runtime::purge_records(some, state_.core.scheduler(), author_.reason);
+        };
+        if (std::ranges::none_of(steps_, admin::has_open_steps, &Step::view)) {
+            results_ = remove(records);
+            return;
+        }
+        for (std::size_t i = 0; i < steps_.size(); ++i)
+            results_[i] = admin::end_with_effects_listed(state_, fleet_, steps_[i].view, [&] {
+                return remove({&records[i], 1}).front();
+            });
     }
 
     void ask(const Control& control) {

@@ -114,9 +114,10 @@ std::optional<Row> Planner::obstacle(const Row& row, const RecordView& view, Out
         return with_state(row, Row::State::unchanged, "has-steps",
                           "the record lists standing effects; acknowledge it instead");
     if (request.verb == Verb::purge) {
-        const bool named = !request.selection.empty() || std::ranges::count(filter().statuses, record.status) > 0;
-        if (is_final(record.status) || named) return std::nullopt;
-        return as_problem(row, "open", status + ", so it may have had its effect; settle it, or filter by that status");
+        if (is_final(record.status) || std::ranges::contains(filter().statuses, record.status)) return std::nullopt;
+        return as_problem(
+            row, "open",
+            status + ", so it may have had its effect; settle it, purge it alone, or filter by that status");
     }
     if (errors.may_settle(view, outcome)) return std::nullopt;
     if (request.verb == Verb::settle && view.has_server_error() && view.progress && !request.file)
@@ -147,13 +148,12 @@ Result<Resolution> Planner::resolve(const RecordView& view, Outcome outcome, con
     if (outcome == Outcome::did_not_happen) return Resolution{Resolution::Kind::did_not_happen, {}};
     auto response = builders_.at(outcome).build(view, cells);
     if (!response) return std::move(response).error();
-    if (auto fits = admin::check_response(state_, operation(view), *table_of(fleet_, view), *response); !fits)
+    if (auto fits = admin::check_response(state_, operation(view), *fleet_.table_of(view), *response); !fits)
         return std::move(fits).error();
     Resolution resolution{outcome == Outcome::happened ? Resolution::Kind::happened : Resolution::Kind::refused,
                           *std::move(response), request.rows_repaired};
     if (auto rows = runtime::check_rows(view.rows_missing, resolution); !rows) return std::move(rows).error();
-    if (auto given = admin::check_step_value(view, resolution); !given) return std::move(given).error();
-    return admin::fit_to_program(state_, operation(view), std::move(resolution));
+    return admin::fit_to_program(state_, operation(view), view, std::move(resolution));
 }
 
 Result<void> Planner::consider(Row row, const RecordView& view, Outcome outcome, const CsvRow* cells) {

@@ -23,12 +23,6 @@ struct Plan::Steps {
 };
 
 /// Null if the fleet no longer has the record's table.
-inline const admin::Table* table_of(const admin::Fleet& fleet, const RecordView& view) {
-    const auto found =
-        std::ranges::find(fleet.tables, config::TableName{view.data_source, view.table}, &admin::Table::name);
-    return found == fleet.tables.end() ? nullptr : &*found;
-}
-
 inline Row with_state(Row row, Row::State state, std::string code, std::string message) {
     row.state = state;
     row.code = std::move(code);

@@ -81,11 +81,14 @@ const CsvRow& find_header(const std::vector<CsvRow>& rows, const std::vector<std
         return std::pair(count_titles(row, named), filled_cells(row) + untitled >= usual);
     };
     const auto first = std::ranges::max_element(top, {}, rank);
+    // A summary has its own row of words above its values, and fewer rows than the table below it.
+    const auto values = first + (has_value(*first) ? 0 : 1);
     const auto words = std::ranges::find_if(
-        first, top.end(), [&](const CsvRow& row) { return rank(row) == rank(*first) && !has_value(row); });
-    const bool is_title = words != top.end() && words - first <= max_wide_titles && words + 1 != top.end() &&
-                          is_header_below_title(*first, *words, words[1]);
-    return is_title ? *words : *first;
+        values, top.end(), [&](const CsvRow& row) { return rank(row) == rank(*first) && !has_value(row); });
+    if (words == top.end() || words - values > max_wide_titles || words + 1 == top.end()) return *first;
+    const auto rows_with_values = [](auto from, auto to) { return std::ranges::count_if(from, to, has_value); };
+    const bool is_shorter = values == first || rows_with_values(values, words) < rows_with_values(words, top.end());
+    return is_shorter && is_header_below_title(*values, *words, words[1]) ? *words : *first;
 }
 
 /// The table with this name, or else the largest of those with the most named titles.
