@@ -6,8 +6,10 @@ if(NEBIS_BUILD_DASHBOARD)
                           LABELS integration PROCESSORS 2 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
     endforeach()
     if(TARGET nebis_c)
-        nebis_script_test(dashboard.steps COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/steps_test.py" $<TARGET_FILE:nebis>
-                          NEEDS steps_checkout LABELS integration ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
+        foreach(topic steps problems)
+            nebis_script_test(dashboard.${topic} COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/${topic}_test.py" $<TARGET_FILE:nebis>
+                              NEEDS steps_checkout LABELS integration ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
+        endforeach()
     endif()
     nebis_script_test(docs.site COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/site_test.py" $<TARGET_FILE:nebis>
                       LABELS integration long TIMEOUT 900 SERIAL ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)

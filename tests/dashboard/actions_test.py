@@ -97,7 +97,7 @@ class Actions(PageTest):
         self.find(".card", record["cause"]["detail"])
 
         self.click("main button", "Correct")
-        self.click("[name=remove]")
+        self.click("[name=removesResponse]")
         self.confirm("it has a card number")
         eventually(lambda: self.pay("pay-1").status == 409, "the response to be removed")
         self.assert_problem(self.pay("pay-1"), 409, "done-not-stored")
@@ -233,7 +233,7 @@ class Actions(PageTest):
             self.find("main", "You are a viewer")
             self.assertEqual(self.texts("main .controls button, table input"), buttons)
         self.go("records/" + self.api.find("pay-2")["id"])
-        self.find("main", "Bodies are hidden")
+        self.find("main", "Bodies may hold personal data")
         victor = self.api.but(basic("victor", "secret"))
         self.assert_refused(victor.act(record, "purge", status="unknown"), 403, "forbidden")
         self.assertEqual(self.api.read("audit")["entries"], [])

@@ -27,7 +27,6 @@ class Tutorial(PageTest):
         self.screenshot("held")
         self.click("td button", "Happened")
         self.find("dialog", "will not run again")
-        self.paste("dialog [name=body]", "null")
         self.screenshot("dialog")
         self.confirm("on the bank statement")
         self.find(".toast", "The step is settled")

@@ -15,6 +15,7 @@ export const isCorrectable = (record: StoredRecord) =>
   (record.correctable && !record.has_server_error) || Boolean(record.parent?.correctable);
 
 export function settleActions(record: StoredRecord): Action[] {
+  if (record.standing?.open) return ["acknowledge"];
   if (record.progress?.unfinished) return requestActions(record.progress, record.has_resolver);
   if (isCorrectable(record)) return [record.status === "rejected" ? "refused" : "happened"];
   if (record.has_server_error) return ["happened", record.progress ? "refused" : "did-not-happen"];

@@ -3,7 +3,7 @@ import { type ApiError, asApiError, post } from "../api/client";
 import { type Action, type ActionResult, type Outcome, outcomes, type StoredRecord } from "../api/types";
 import { refreshAll } from "../api/useQuery";
 import { Dialog } from "../components/Dialog";
-import { ErrorNotice, explain, Notice } from "../components/States";
+import { ActionError, explain, Notice } from "../components/States";
 import { Text } from "../components/Text";
 import { t } from "../i18n";
 import { useShell } from "../lib/context";
@@ -19,7 +19,7 @@ import {
   RowsField,
   takesResponse,
 } from "./Fields";
-import { RecordSummary } from "./RecordSummary";
+import { EffectsThatStay, RecordSummary } from "./RecordSummary";
 import { StaleReport, staleVerdict } from "./StaleReport";
 
 const needsRows = (action: Action, record: StoredRecord) => action === "happened" && record.rows_missing;
@@ -65,6 +65,7 @@ function consequenceOfOutcome(outcome: Outcome, record: StoredRecord): string {
 
 function consequence(action: Action, record: StoredRecord): string {
   const { parent, progress } = record;
+  if (parent && action === "happened" && record.return_value?.void) return t.steps.followsVoid;
   if (parent && isOutcome(action)) return t.steps.follows[action];
   if (correctsResponse(action, record)) return t.actions.followsCorrection;
   if (isOutcome(action)) return consequenceOfOutcome(action, record);
@@ -92,7 +93,8 @@ interface ActionDialogProps {
 export function ActionDialog({ initial, record, onClose }: ActionDialogProps) {
   const { notify } = useShell();
   const [action, setAction] = useState(initial);
-  const [response, setResponse] = useState(emptyResponse);
+  const [responses, setResponses] = useState<Partial<Record<Action, ResponseDraft>>>({});
+  const response = responses[action] ?? emptyResponse;
   const [removes, setRemoves] = useState(false);
   const [reason, setReason] = useState("");
   const [busy, setBusy] = useState(false);
@@ -129,8 +131,6 @@ export function ActionDialog({ initial, record, onClose }: ActionDialogProps) {
   const hasStoredBody = correctsResponse(action, record) && record.response?.tombstone === false;
   const title = keepsOutcome ? t.actions.correctTitle : t.actions.titles[settles ? "settle" : action];
   const risky = action === "purge" || action === "did-not-happen" || action === "accept-difference";
-  const uncertain =
-    error && (error.status === 0 || error.status >= 500) && error.problem.code !== "admin-tables-missing";
   return (
     <Dialog title={settles && record.parent?.correctable ? t.steps.correctTitle : title} onClose={onClose}>
       <form
@@ -149,7 +149,6 @@ export function ActionDialog({ initial, record, onClose }: ActionDialogProps) {
             value={action}
             onChange={(outcome) => {
               setAction(outcome);
-              setResponse(emptyResponse);
               setError(undefined);
             }}
           />
@@ -162,6 +161,7 @@ export function ActionDialog({ initial, record, onClose }: ActionDialogProps) {
             !record.progress?.unfinished &&
             t.actions.stillRunning}
         </Notice>
+        {(action === "refused" || action === "purge") && <EffectsThatStay record={record} />}
         {needsRows(action, record) && <RowsField />}
         {takesResponse(action) && !removes && (
           <ResponseFields
@@ -170,17 +170,17 @@ export function ActionDialog({ initial, record, onClose }: ActionDialogProps) {
             step={record.parent !== null}
             method={record.return_value}
             storedStatus={hasStoredBody ? record.response?.status : undefined}
-            onChange={setResponse}
+            onChange={(draft) => setResponses({ ...responses, [action]: draft })}
           />
         )}
         {hasStoredBody && keepsOutcome && action === "happened" && !record.return_value?.void && (
           <label class="inline-field">
-            <input type="checkbox" name="remove" checked={removes} onChange={() => setRemoves(!removes)} />
+            <input type="checkbox" name="removesResponse" checked={removes} onChange={() => setRemoves(!removes)} />
             {t.actions.remove}
           </label>
         )}
         <ReasonField value={reason} onChange={setReason} />
-        {error && <ErrorNotice error={error} help={uncertain ? t.actions.uncertain : undefined} />}
+        {error && <ActionError error={error} />}
         <footer class="controls">
           <button type="button" onClick={onClose}>
             {t.common.cancel}

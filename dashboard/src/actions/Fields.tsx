@@ -2,6 +2,7 @@ import { type Action, outcomes, type ReturnValue } from "../api/types";
 import { Notice } from "../components/States";
 import { Prose, Text } from "../components/Text";
 import { t } from "../i18n";
+import { visible } from "../lib/visible";
 
 export const takesResponse = (action: Action) => action === "happened" || action === "refused";
 
@@ -77,17 +78,18 @@ function emptyBodyHint({ value, refusal, step, method, storedStatus }: ResponseP
 export function ResponseFields(props: ResponseProps) {
   const { value, refusal, template, step, storedStatus, onChange } = props;
   const method = refusal ? null : props.method;
-  if (method?.void && !step) return null;
+  if (method?.void) return null;
   const bind = (name: keyof ResponseDraft) => ({
     name,
     value: value[name],
     spellcheck: false,
     onInput: (event: { currentTarget: { value: string } }) => onChange({ ...value, [name]: event.currentTarget.value }),
   });
+  const types = props.method?.refusal_types ?? [];
   const status = { ...bind("status"), placeholder: String(storedStatus ?? (refusal ? 422 : 200)) };
   return (
     <div class="response-fields">
-      {(!method || (method.has_status && !method.void)) && (
+      {(!method || method.has_status) && (
         <label class="field">
           <span>{t.actions.status}</span>
           {template ? <input {...status} /> : <input {...status} type="number" min={refusal ? 400 : 200} max={599} />}
@@ -96,7 +98,18 @@ export function ResponseFields(props: ResponseProps) {
       {refusal && step && (
         <label class="field">
           <span>{t.steps.exceptionType}</span>
-          <input {...bind("exceptionType")} placeholder="com.shop.CardRefused" />
+          {types.length === 0 ? (
+            <input {...bind("exceptionType")} />
+          ) : (
+            <select {...bind("exceptionType")}>
+              <option value="">{t.steps.noType}</option>
+              {types.map((type) => (
+                <option value={type} translate={false}>
+                  {visible(type)}
+                </option>
+              ))}
+            </select>
+          )}
         </label>
       )}
       {!refusal && !method && (

@@ -1,6 +1,7 @@
 import type { StoredRecord } from "../api/types";
 import { StatusBadge } from "../components/Badge";
-import { RequestSummary } from "../components/RequestSummary";
+import { effectsOf, RequestSummary, shownKey } from "../components/RequestSummary";
+import { Notice } from "../components/States";
 import { Caller, Text } from "../components/Text";
 import { t } from "../i18n";
 
@@ -10,7 +11,7 @@ export function RecordSummary({ record }: { record: StoredRecord }) {
     <div class="record-summary">
       <div>
         <strong class="clamp">
-          <Text value={record.key ?? record.id} mono />
+          <Text value={shownKey(record) ?? record.id} mono />
         </strong>
         <small>
           <Text value={record.operation} /> ·{" "}
@@ -26,5 +27,16 @@ export function RecordSummary({ record }: { record: StoredRecord }) {
       </div>
       <StatusBadge record={record} />
     </div>
+  );
+}
+
+/** Names the steps whose effects remain if this request ends now. */
+export function EffectsThatStay({ record }: { record: StoredRecord }) {
+  if (!record.progress?.unfinished || !effectsOf(record)) return null;
+  return (
+    <Notice tone="warning" title={t.steps.effects}>
+      <Text value={effectsOf(record)} mono />
+      <p>{t.steps.effectsStay}</p>
+    </Notice>
   );
 }

@@ -35,11 +35,11 @@ async function send<T>(path: string, options: RequestInit): Promise<T> {
   return body as T;
 }
 
-export const get = <T>(path: string) => send<T>(path, { headers: tokenHeaders });
+export const get = <T>(path: string) => send<T>(path, { headers: tokenHeaders() });
 
 export const post = <T>(path: string, body: object) =>
   send<T>(path, {
     method: "POST",
-    headers: { ...tokenHeaders, "Content-Type": "application/json" },
+    headers: { ...tokenHeaders(), "Content-Type": "application/json" },
     body: JSON.stringify(body),
   });

@@ -13,7 +13,8 @@ function takeToken(): string | null {
   return given;
 }
 
-const token = takeToken();
-
-/** What a dashboard without a login asks for. */
-export const tokenHeaders: Record<string, string> = token && /^[\w-]+$/.test(token) ? { "Nebis-Token": token } : {};
+/** What a dashboard without a login asks for. After a restart, another tab may have stored a new token. */
+export function tokenHeaders(): Record<string, string> {
+  const token = takeToken();
+  return token && /^[\w-]+$/.test(token) ? { "Nebis-Token": token } : {};
+}

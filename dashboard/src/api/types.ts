@@ -50,6 +50,8 @@ export interface Step {
   created: string | null;
   updated: string | null;
   started: boolean;
+  /** It has or may have happened. */
+  may_have_effect: boolean;
   failure_is_final: boolean;
   difference: "skipped" | "arguments" | null;
 }
@@ -81,6 +83,8 @@ export interface ReturnValue {
   void: boolean;
   shape: string;
   has_status: boolean;
+  /** The exceptions that a step's refusal may have; empty if any. */
+  refusal_types: string[];
 }
 
 export interface StoredRecord {
@@ -121,9 +125,9 @@ export interface StoredRecord {
   return_value: ReturnValue | null;
   /** Set for a request with steps. */
   progress: Progress | null;
-  /** Set for a step. */
   standing: Standing | null;
-  parent: { id: string; item: string; correctable: boolean } | null;
+  /** Set for a step. */
+  parent: { id: string; item: string; correctable: boolean; key: string | null; open: boolean } | null;
   cause: Cause | null;
   response: StoredResponse | null;
   request: StoredBody | null;
@@ -259,10 +263,8 @@ export interface Status {
   open: { operation: string; status: "unknown" | "processing"; records: number; oldest_millis: number }[];
   /** Those of the processing records whose lease has ended. */
   abandoned: Status["open"];
-  unfinished: Status["open"];
-  standing: Status["open"];
-  unknown: number;
-  processing: number;
+  /** All that needs a retry or an operator. A request and its steps count once. */
+  problems: Status["open"];
   count_limit: number;
 }
 

@@ -1,10 +1,9 @@
-import { useState } from "preact/hooks";
 import { type Balance, type BalanceItem, fileTotals, type Plan, recordTotals, type TotalName } from "../api/bulk";
 import { Notice } from "../components/States";
 import { Text } from "../components/Text";
 import { t, translated } from "../i18n";
 import { count, localTime } from "../lib/format";
-import type { Draft, PlanOptions } from "./draft";
+import type { Draft, DraftProps, PlanOptions } from "./draft";
 
 export type Replan = (options: PlanOptions, changes?: Partial<Draft>) => void;
 
@@ -65,20 +64,23 @@ interface OptionsProps {
 }
 
 /** What only the operator knows about the file. */
-export function Coverage({ plan, options, onReplan }: OptionsProps & { plan: Plan }) {
-  const [typed, setTyped] = useState({
+export function Coverage({ plan, options, onReplan, draft, change }: OptionsProps & DraftProps & { plan: Plan }) {
+  const typed = {
     from: fieldTime(plan.from),
     to: fieldTime(plan.to),
     bookingDelay: options.booking_delay ?? "",
     explained: options.explained ?? "",
-  });
-  const [changed, setChanged] = useState(false);
+    ...draft.coverage,
+  };
   const check = () =>
-    onReplan({
-      range: { from: isoTime(typed.from), to: isoTime(typed.to) },
-      booking_delay: typed.bookingDelay.trim() || undefined,
-      explained: typed.explained.trim() || undefined,
-    });
+    onReplan(
+      {
+        range: { from: isoTime(typed.from), to: isoTime(typed.to) },
+        booking_delay: typed.bookingDelay.trim() || undefined,
+        explained: typed.explained.trim() || undefined,
+      },
+      { coverage: undefined },
+    );
   const field = (name: keyof typeof typed, placeholder?: string) => (
     <label class="field">
       <span>{t.bulk.coverage[name]}</span>
@@ -87,11 +89,8 @@ export function Coverage({ plan, options, onReplan }: OptionsProps & { plan: Pla
         {...(placeholder ? { placeholder } : { type: "datetime-local", step: 1, max: "9999-12-31T23:59:59" })}
         defaultValue={typed[name]}
         // The plan must not be confirmed while it is about other values than these.
-        ref={(input) => input?.setCustomValidity(changed ? t.bulk.checkFirst : "")}
-        onInput={(event) => {
-          setTyped({ ...typed, [name]: event.currentTarget.value });
-          setChanged(true);
-        }}
+        ref={(input) => input?.setCustomValidity(draft.coverage ? t.bulk.checkFirst : "")}
+        onInput={(event) => change({ coverage: { ...draft.coverage, [name]: event.currentTarget.value } })}
         onKeyDown={(event) => {
           if (event.key !== "Enter") return;
           event.preventDefault();

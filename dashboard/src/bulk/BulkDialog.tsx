@@ -3,7 +3,7 @@ import type { Job, Summary } from "../api/bulk";
 import type { RecordFilter } from "../api/types";
 import { refreshAll } from "../api/useQuery";
 import { Dialog } from "../components/Dialog";
-import { ErrorNotice, Notice } from "../components/States";
+import { ActionError, ErrorNotice, Notice } from "../components/States";
 import { Text } from "../components/Text";
 import { t } from "../i18n";
 import { count, duration } from "../lib/format";
@@ -21,8 +21,7 @@ function conditions({ fields = {}, ...filter }: RecordFilter): string {
   return pairs.map((pair) => pair.join("=")).join(", ");
 }
 
-const hasOpenRecords = ({ records = [], filter = {} }: BulkTask) =>
-  [...records, filter].some(({ status = "" }) => /unknown|processing/i.test(status));
+const hasOpenRecords = ({ filter }: BulkTask) => /unknown|processing/i.test(filter?.status ?? "");
 
 function Target({ task: { file, records, filter } }: { task: BulkTask }) {
   return (
@@ -110,6 +109,7 @@ export function BulkDialog({ task, onClose }: { task?: BulkTask; onClose: () => 
   const hasForm = task && (task.file !== undefined || task.verb === "settle");
   const applying = job?.state === "applying";
   const [options, setOptions] = useState<PlanOptions>({});
+  const change = (changes: Partial<Draft>) => setDraft({ ...draft, ...changes });
   function preview(chosen: PlanOptions, changes: Partial<Draft> = {}) {
     const changed = { ...draft, ...changes };
     setOptions(chosen);
@@ -129,8 +129,7 @@ export function BulkDialog({ task, onClose }: { task?: BulkTask; onClose: () => 
 
   function step() {
     const back = hasForm ? reset : close;
-    const uncertain = job?.plan && error && (error.status === 0 || error.status >= 500);
-    const failure = error && <ErrorNotice error={error} help={uncertain ? t.actions.uncertain : undefined} />;
+    const failure = error && (job?.plan ? <ActionError error={error} /> : <ErrorNotice error={error} />);
     if (job?.summary) return <Result job={job} summary={job.summary} onClose={close} />;
     if (job?.plan && !applying) {
       const confirm = (reason: string) => {
@@ -141,6 +140,8 @@ export function BulkDialog({ task, onClose }: { task?: BulkTask; onClose: () => 
         <Preview
           job={job}
           plan={job.plan}
+          draft={draft}
+          change={change}
           busy={sending}
           onApply={confirm}
           options={options}
@@ -154,13 +155,7 @@ export function BulkDialog({ task, onClose }: { task?: BulkTask; onClose: () => 
     }
     if (task && !job && !sending)
       return (
-        <BulkForm
-          task={task}
-          draft={draft}
-          change={(changes) => setDraft({ ...draft, ...changes })}
-          onPreview={() => preview({})}
-          onClose={close}
-        >
+        <BulkForm task={task} draft={draft} change={change} onPreview={() => preview({})} onClose={close}>
           {failure}
         </BulkForm>
       );

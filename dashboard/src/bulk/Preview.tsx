@@ -1,5 +1,4 @@
 import type { ComponentChildren } from "preact";
-import { useState } from "preact/hooks";
 import { ReasonField } from "../actions/Fields";
 import type { Example, Job, Plan } from "../api/bulk";
 import { Notice } from "../components/States";
@@ -7,7 +6,7 @@ import { Text } from "../components/Text";
 import { t, translated } from "../i18n";
 import { count } from "../lib/format";
 import { AmountAdvice, Coverage, Holds, type Replan, Sides } from "./Balance";
-import type { PlanOptions } from "./draft";
+import type { DraftProps, PlanOptions } from "./draft";
 import { Groups, TimeRange } from "./Groups";
 import { Problems, Tally } from "./Report";
 
@@ -28,8 +27,14 @@ function ExampleResponse({ example: { row, status, headers, body, tombstone } }:
   );
 }
 
-function CountField({ name, label, expected }: { name: string; label: string; expected: number }) {
-  const [typed, setTyped] = useState("");
+interface CountProps extends DraftProps {
+  name: "count" | "toFree";
+  label: string;
+  expected: number;
+}
+
+function CountField({ name, label, expected, draft, change }: CountProps) {
+  const typed = draft[name];
   return (
     <label class="field">
       <span>{label}</span>
@@ -40,13 +45,13 @@ function CountField({ name, label, expected }: { name: string; label: string; ex
         ref={(input) =>
           input?.setCustomValidity(typed.normalize("NFKC").replace(/[\s,]/g, "") === String(expected) ? "" : label)
         }
-        onInput={(event) => setTyped(event.currentTarget.value)}
+        onInput={(event) => change({ [name]: event.currentTarget.value })}
       />
     </label>
   );
 }
 
-interface PreviewProps {
+interface PreviewProps extends DraftProps {
   job: Job;
   plan: Plan;
   busy: boolean;
@@ -59,8 +64,8 @@ interface PreviewProps {
 }
 
 /** The result of the dry run. An action that lets requests run again needs the count to be typed. */
-export function Preview({ job, plan, busy, options, onApply, onReplan, onBack, children }: PreviewProps) {
-  const [reason, setReason] = useState("");
+export function Preview({ job, plan, busy, options, onApply, onReplan, onBack, children, ...form }: PreviewProps) {
+  const { reason } = form.draft;
   const { verb, file, balance, happened, refused, did_not_happen, unchanged, unmatched, problems, to_free } = plan;
   const total = plan.count + to_free;
   const risky = verb === "purge" || did_not_happen + to_free > 0;
@@ -104,7 +109,7 @@ export function Preview({ job, plan, busy, options, onApply, onReplan, onBack, c
         onReplan &&
         (options.free_unmentioned || plan.rows.some(({ code }) => code === "unexplained-row")) && (
           <>
-            <Coverage plan={plan} options={options} onReplan={onReplan} />
+            <Coverage {...form} plan={plan} options={options} onReplan={onReplan} />
             <Holds balance={balance} options={options} onReplan={onReplan} />
           </>
         )}
@@ -132,11 +137,13 @@ export function Preview({ job, plan, busy, options, onApply, onReplan, onBack, c
           {risky && <Notice tone="warning">{verb === "purge" ? t.bulk.purgeRisk : t.bulk.retryRisk}</Notice>}
           {to_free > 0 && balance?.succeeded_listed.count === 0 && <small>{t.bulk.untested}</small>}
           <div class="field-pairs">
-            <ReasonField value={reason} focused={false} onChange={setReason} />
+            <ReasonField value={reason} focused={false} onChange={(reason) => form.change({ reason })} />
             {risky && plan.count > 0 && (
-              <CountField name="count" label={t.bulk.typeCount(count(plan.count))} expected={plan.count} />
+              <CountField {...form} name="count" label={t.bulk.typeCount(count(plan.count))} expected={plan.count} />
             )}
-            {to_free > 0 && <CountField name="toFree" label={t.bulk.typeFreed(count(to_free))} expected={to_free} />}
+            {to_free > 0 && (
+              <CountField {...form} name="toFree" label={t.bulk.typeFreed(count(to_free))} expected={to_free} />
+            )}
           </div>
         </>
       )}

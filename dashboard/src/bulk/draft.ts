@@ -36,6 +36,12 @@ export interface Draft {
   outcomeColumn: string;
   /** The values of the outcome column, separated by commas. */
   values: Partial<Record<(typeof meanings)[number], string>>;
+  /** What is typed in the preview. It is kept here, because each change of an option makes a new preview. */
+  reason: string;
+  count: string;
+  toFree: string;
+  /** What has been typed about the file, and not checked yet. */
+  coverage?: Partial<Record<"from" | "to" | "bookingDelay" | "explained", string>>;
 }
 
 /** What the operator changes in the preview. */
@@ -69,6 +75,9 @@ export const newDraft = (verb: Verb): Draft => ({
   amountSign: "",
   outcomeColumn: "",
   values: {},
+  reason: "",
+  count: "",
+  toFree: "",
 });
 
 /** A column is named by its number if its title is missing or repeated. */

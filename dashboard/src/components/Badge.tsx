@@ -35,3 +35,16 @@ export function StatusBadge({ record }: { record: StoredRecord }) {
     return <Badge tone={code >= 500 ? "bad" : "neutral"}>{`${t.records.storedError} · ${code}`}</Badge>;
   return <Badge tone={statusTones[status]}>{[t.statuses[status], code].filter(Boolean).join(" · ")}</Badge>;
 }
+
+/** Says what a record's state means, and what to do about it. */
+export function meaningOf(record: StoredRecord) {
+  if (record.standing) return record.standing.open ? t.standing.help : t.standing.closedHelp;
+  if (record.progress?.refused_undos.length) return t.standing.refusedUndo;
+  if (record.parent && record.status === "success") return t.steps.done;
+  if (record.progress?.undoing) return record.progress.stopped ? t.steps.endByHand : t.steps.undoingHelp;
+  if (record.progress?.stopped) return record.progress.has_difference ? t.steps.differsHelp : t.steps.valueHelp;
+  if (record.progress?.unfinished) return record.progress.resumable ? t.steps.resumable : t.steps.notResumable;
+  if (record.has_server_error) return t.record.serverError;
+  if (storesError(record)) return t.record.storedError;
+  return t.statusMeanings[record.awaits_outcome ? "unknown" : record.status];
+}

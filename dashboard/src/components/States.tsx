@@ -68,6 +68,14 @@ function ServerMessage({ error: { status, problem } }: { error: ApiError }) {
   );
 }
 
+/** Says whether an action that has failed may have been applied. */
+export function ActionError({ error }: { error: ApiError }) {
+  const { status, problem } = error;
+  if (problem.code === "token-required") return <ErrorNotice error={error} help={t.actions.newToken} />;
+  const isUncertain = (status === 0 || status >= 500) && problem.code !== "admin-tables-missing";
+  return <ErrorNotice error={error} help={isUncertain ? t.actions.uncertain : undefined} />;
+}
+
 export function ErrorNotice({ error, help }: { error: ApiError; help?: string }) {
   const explanation = explain(error);
   const element = useRef<HTMLDivElement>(null);

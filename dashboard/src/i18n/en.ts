@@ -196,6 +196,7 @@ export const en = {
     duplicates: (count: string) => `duplicates: ${count}`,
     processing: "Running now",
     oldest: (age: string) => `oldest: ${age}`,
+    problems: "Open problems",
     toSettle: "To settle",
     nothingToSettle: "nothing to settle",
     idle: "no open attempt",
@@ -240,7 +241,7 @@ export const en = {
   },
   records: {
     search: "Search",
-    searchHint: "Key, business field, request id or record id",
+    searchHint: "Key, field or id",
     results: "Search results",
     clearSearch: "Back to all records",
     searching: "Searching…",
@@ -252,6 +253,8 @@ export const en = {
     sharedSearch: "The address has only what an earlier search had found. Other records may match too.",
     invalidField: "The field filter is incomplete",
     invalidFieldHelp: "Write the field’s name and its value, such as `order=SO-1`.",
+    notShared: (filter: string) => `This address lacks a filter: ${filter}`,
+    notSharedHelp: "Its text may be personal data, so no address holds it. Type it again to see the same list.",
     notIndexed: "Older records that the search index lacks may match too.",
     scanRest: "Search the rest of the table",
     scanned: (count: string) => `Records read: ${count}`,
@@ -279,7 +282,7 @@ export const en = {
       contains: "Part of a key, path or field",
       field: "Field, such as order=SO-1",
       caller: "Caller",
-      response_status: "Response status, such as 5xx",
+      response_status: "Response, such as 5xx",
     },
   },
   standing: {
@@ -292,8 +295,7 @@ export const en = {
     title: (count: string) => `Effects that were not undone: ${count}`,
     stepKey: "Step key",
     request: "Show the request",
-    count: (count: string) => `Failed requests with a standing effect: ${count}`,
-    countHelp: "A customer may have paid for a request that was refused.",
+    list: "Failed requests with a standing effect",
   },
   steps: {
     title: "Steps",
@@ -317,26 +319,31 @@ export const en = {
     correct: "Correct",
     correctTitle: "Replace this step's stored result",
     exceptionType: "Exception type",
+    noType: "None",
     valueHint: 'The value that the step would have returned. In Spring it is JSON, such as "ch_81" or null.',
     follows: {
       happened: "The step will not run again. The next retry of its request continues with the value below.",
-      refused: "The step will not run again. In the next retry of its request, it throws the refusal below.",
+      refused:
+        "The step will not run again. Unless the code of its request catches the refusal below, the next retry rolls back and gets it.",
       "did-not-happen":
         "The next retry runs the step again. If its first try did take effect, or still can, the effect happens twice.",
       ask: "The callback for abandoned requests resumes the request, undoes it, or waits.",
     },
+    followsVoid: "The step will not run again. It returns nothing, so the next retry of its request just continues.",
     settled: "The step is settled. Retry its request with the same key.",
     asked: { done: "The callback has ended the request.", undecided: "The callback has left the request unfinished." },
     newKeys: "All its steps run again with new keys, so other systems cannot drop them as repeats.",
     noRecord: "No record",
     why: "Why it stopped",
-    resumable: "The request has stopped part-way. A retry continues it, once no step is unknown.",
+    resumable:
+      "The request has stopped part-way. A retry with its key continues it, once no step is unknown. If none comes, finish or undo it by hand, and settle it.",
     notResumable:
       "It is too old to resume, or its steps have changed. Finish it by hand, and settle it. A step without a record may have run, because finished steps expire.",
     resumeUntil: "It can resume until",
     truncated: "Items of a loop may be missing.",
-    count: (count: string) => `Unfinished requests: ${count}`,
-    countHelp: "They have stopped between their steps, and wait for a retry.",
+    list: "Unfinished requests",
+    effects: "Has or may have happened",
+    effectsStay: "Nebis undoes none of this. It stays listed as a standing effect until an operator acknowledges it.",
   },
   record: {
     archived: "Archived",
@@ -351,7 +358,8 @@ export const en = {
     bytes: (count: string) => `${count} B`,
     tombstone: "No body is stored. Duplicates learn only that the request is done.",
     showBody: "Show the body",
-    bodiesHidden: (setting: string) => `Bodies are hidden. Viewing them needs \`${setting}\`.`,
+    bodiesHidden: (setting: string) =>
+      `Bodies may hold personal data, so they are hidden. Whoever runs this dashboard can allow them with \`${setting}\`.`,
     bodiesError: "The body cannot be read",
     emptyBody: "The body is empty.",
     base64: "The body is not text, so it is shown in Base64.",
@@ -502,6 +510,8 @@ export const en = {
     reasonHint: "What you checked, or a ticket number. It goes into the audit log.",
     reasonMissing: "Enter a reason.",
     uncertain: "The action may have been applied. Sending it again is safe: it cannot be applied twice.",
+    newToken:
+      "Nothing was applied. The server has restarted: open its new address in another tab, then send this again.",
     viewer: "You are a viewer. Only operators can settle or purge records.",
   },
   bulk: {
@@ -590,7 +600,7 @@ export const en = {
     matchColumn: "Column that names the record",
     furtherColumn: "Another column that must match",
     matchWhat: "What it holds",
-    matchWhatHint: "key, id or the name of a business field",
+    matchWhatHint: "key, id or a field’s name",
     encoding: "Encoding",
     detect: "Detect",
     byColumn: "Depends on a column",
@@ -634,7 +644,7 @@ export const en = {
     rowsRepaired: "Their rows are repaired: include them",
     purgeRisk:
       "These records and their stored responses are deleted for good. The next request with one of their keys runs as a new one, so its effect may happen twice.",
-    openRisk: "Your selection includes unknown or running requests, which may have taken effect. Settle them instead.",
+    openRisk: "Your filter includes unknown or running requests, which may have taken effect. Settle them instead.",
     retryRisk:
       "The requests that did not happen run again when they are retried. If one did take effect, or still can, its effect happens twice. Nebis sends no retry itself, so have webhooks delivered again.",
     typeCount: (count: string) => `Type ${count} to confirm`,

@@ -6,8 +6,9 @@ type Value = string | number | boolean | null;
 const formula = /(^|;)(?=[\s"]*[=+\-@＝＋－＠])/g;
 
 function cell(value: Value): string {
-  const text = visible(String(value ?? "")).replace(formula, "$1'");
-  return `"${text.replaceAll('"', '""')}"`;
+  const text = visible(String(value ?? ""));
+  const isNumber = /^-\d[\d.,]*$/.test(text);
+  return `"${(isNumber ? text : text.replace(formula, "$1'")).replaceAll('"', '""')}"`;
 }
 
 export function downloadCsv<Column extends string>(

@@ -11,6 +11,7 @@ import { Caller, Text } from "../components/Text";
 import { t } from "../i18n";
 import { count, percent } from "../lib/format";
 import { changedHref } from "../lib/route";
+import { callerLink } from "./records/useRecordList";
 
 interface Rank {
   id: string;
@@ -53,7 +54,13 @@ function Rankings({ stats }: { stats: Stats }) {
   }));
   const callers = stats.callers.map(({ operation, caller, duplicates }) => ({
     id: `${operation} ${caller}`,
-    name: <Caller value={caller} />,
+    name: caller ? (
+      <a class="row-link" {...callerLink(caller, operation)}>
+        <Caller value={caller} />
+      </a>
+    ) : (
+      <Caller value={caller} />
+    ),
     note: operation ? <Text value={operation} /> : t.duplicates.severalOperations,
     duplicates,
   }));

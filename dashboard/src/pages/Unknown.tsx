@@ -8,6 +8,7 @@ import { Empty, Notice } from "../components/States";
 import { Ago, Text } from "../components/Text";
 import { t, translated } from "../i18n";
 import { useShell } from "../lib/context";
+import { OpenRequestList, useOpenRequests } from "./OpenRequests";
 import { requestColumns } from "./records/columns";
 import { ExportRecords } from "./records/ExportRecords";
 import { TextFilters, TimeFilter } from "./records/RecordFilters";
@@ -34,6 +35,7 @@ export function Unknown({ query: { operation, from, to, cursor } }: { query: Par
     { operation, from, to },
     { status: "unknown,processing", unsettled: "true", order: "oldest" },
   );
+  const open = [...useOpenRequests("standing", filters.chosen), ...useOpenRequests("unfinished", filters.chosen)];
   return (
     <>
       <PageHeader {...t.pages.unknown}>
@@ -58,8 +60,13 @@ export function Unknown({ query: { operation, from, to, cursor } }: { query: Par
             cell: (record) => <ActionButtons record={record} actions={settleActions(record)} />,
           },
         ]}
-        empty={<Empty icon="check" tone="good" title={t.unknown.empty} help={t.unknown.emptyHelp} />}
+        empty={
+          open.length === 0 && <Empty icon="check" tone="good" title={t.unknown.empty} help={t.unknown.emptyHelp} />
+        }
       />
+      {open.map((list) => (
+        <OpenRequestList key={list.kind} {...list} />
+      ))}
     </>
   );
 }

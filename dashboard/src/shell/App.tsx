@@ -122,6 +122,8 @@ function Frame({ session }: { session: Session }) {
 export function App() {
   usePreferences();
   const { data, error } = useQuery<Session>("session", false);
-  if (data) return <Frame session={data} />;
+  const session = useRef(data);
+  session.current = data ?? session.current; // an open dialog outlives a restart of the server
+  if (session.current) return <Frame session={session.current} />;
   return <main class="splash">{error ? <ErrorState error={error} /> : <Loading />}</main>;
 }

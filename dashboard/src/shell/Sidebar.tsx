@@ -10,7 +10,7 @@ import { pages, sectionOf } from "./pages";
 
 export function Sidebar({ route }: { route: Route }) {
   const { session, status } = useShell();
-  const unknown = status.data?.abandoned.reduce((sum, { records }) => sum + records, status.data.unknown) ?? 0;
+  const unknown = status.data?.problems.reduce((sum, { records }) => sum + records, 0) ?? 0;
   return (
     <header class="sidebar">
       <a class="brand" href={href("")} translate={false}>

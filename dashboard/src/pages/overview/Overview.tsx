@@ -15,7 +15,6 @@ import { Anomalies, Stores } from "./Health";
 import { Observed } from "./Observed";
 import { StoredErrors } from "./StoredErrors";
 import { Tiles } from "./Tiles";
-import { Unfinished } from "./Unfinished";
 
 type OperationRow = Partial<Counts> & { operation: string };
 
@@ -23,10 +22,8 @@ type OperationRow = Partial<Counts> & { operation: string };
 function ByOperation({ stats, operation }: { stats: Stats; operation?: string }) {
   const status = useShell().status.data;
   const answers = ["replays", "in_progress", "mismatches", "unknown"] as const;
-  const toSettle = new Map<string, number>();
-  for (const row of [...(status?.open.filter((open) => open.status === "unknown") ?? []), ...(status?.abandoned ?? [])])
-    if (!operation || row.operation === operation)
-      toSettle.set(row.operation, (toSettle.get(row.operation) ?? 0) + row.records);
+  const problems = status?.problems.filter((row) => !operation || row.operation === operation);
+  const toSettle = new Map(problems?.map((row) => [row.operation, row.records]));
   const rows: OperationRow[] = [
     ...stats.operations,
     ...[...toSettle.keys()]
@@ -88,7 +85,6 @@ export function Overview({ query }: { query: Parameters }) {
         <RangeFilter value={range} />
       </PageHeader>
       <Tiles totals={stats?.totals} range={range} operation={operation} />
-      <Unfinished operation={operation} />
       <StoredErrors range={range} operation={operation} />
       <div class="columns wide-narrow">
         <div class="stack">

@@ -31,12 +31,14 @@ export function Tiles({ totals, range, operation }: { totals?: Counts; range: Ra
     if (!status || status.backends.some((backend) => backend.kind === "store" && !backend.available)) return {};
     const chosen = (row: { operation: string }) => !operation || row.operation === operation;
     const sum = (rows: typeof status.open) => rows.reduce((sum, row) => sum + row.records, 0);
-    const open = status.open.filter((row) => row.status === kind && chosen(row));
+    const open = (kind === "unknown" ? status.problems : status.open.filter((row) => row.status === kind)).filter(
+      chosen,
+    );
     // A processing record whose lease has ended is not running. It needs a decision.
-    const abandoned = status.abandoned.filter(chosen);
-    const records = Math.max(0, sum(open) + (kind === "unknown" ? 1 : -1) * sum(abandoned));
-    const oldest = Math.max(0, ...[...open, ...abandoned].map((row) => row.oldest_millis));
-    const age = kind === "processing" && abandoned.length > 0 ? undefined : t.overview.oldest(duration(oldest));
+    const abandoned = kind === "processing" ? sum(status.abandoned.filter(chosen)) : 0;
+    const records = Math.max(0, sum(open) - abandoned);
+    const oldest = Math.max(0, ...open.map((row) => row.oldest_millis));
+    const age = abandoned > 0 ? undefined : t.overview.oldest(duration(oldest));
     return {
       value: limitedCount(records, status.count_limit),
       note: records > 0 ? age : noteIfNone,
@@ -47,7 +49,7 @@ export function Tiles({ totals, range, operation }: { totals?: Counts; range: Ra
   return (
     <div class="tiles">
       <Tile
-        title={t.pages.unknown.title}
+        title={t.overview.problems}
         link={href("unknown", { operation })}
         {...backlog("unknown", t.overview.nothingToSettle)}
       />

@@ -58,7 +58,9 @@ export function Details({ record }: { record: StoredRecord }) {
           <Fact name={t.fields.key}>
             {record.key ? <Copyable value={record.key} /> : <span class="muted">{t.common.digestOnly}</span>}
           </Fact>
-          <Fact name={t.steps.parent}>{record.parent && <RecordLink id={record.parent.id} />}</Fact>
+          <Fact name={t.steps.parent}>
+            {record.parent && <RecordLink id={record.parent.id} recordKey={record.parent.key} />}
+          </Fact>
           <Fact name={t.steps.item}>{record.parent && mono(record.parent.item)}</Fact>
           <Fact name={t.fields.businessFields}>
             {Object.keys(record.fields).length > 0 && <BusinessFields record={record} />}

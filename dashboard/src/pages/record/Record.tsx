@@ -3,8 +3,9 @@ import { withQuery } from "../../api/client";
 import type { AuditPage, StoredRecord } from "../../api/types";
 import { useQuery } from "../../api/useQuery";
 import { asAction, AuditTable } from "../../components/AuditTable";
-import { Badge, StatusBadge, storesError } from "../../components/Badge";
+import { Badge, meaningOf, StatusBadge } from "../../components/Badge";
 import { Card, PageHeader } from "../../components/Layout";
+import { shownKey } from "../../components/RequestSummary";
 import { Empty, Loaded, Notice } from "../../components/States";
 import { Text } from "../../components/Text";
 import { t } from "../../i18n";
@@ -14,18 +15,6 @@ import { Bodies } from "./Bodies";
 import { CauseCard, Details, Timeline } from "./Details";
 import { StandingEffects } from "./StandingEffects";
 import { Steps } from "./Steps";
-
-function meaningOf(record: StoredRecord) {
-  if (record.standing) return record.standing.open ? t.standing.help : t.standing.closedHelp;
-  if (record.progress?.refused_undos.length) return t.standing.refusedUndo;
-  if (record.parent && record.status === "success") return t.steps.done;
-  if (record.progress?.undoing) return record.progress.stopped ? t.steps.endByHand : t.steps.undoingHelp;
-  if (record.progress?.stopped) return record.progress.has_difference ? t.steps.differsHelp : t.steps.valueHelp;
-  if (record.progress?.unfinished) return record.progress.resumable ? t.steps.resumable : t.steps.notResumable;
-  if (record.has_server_error) return t.record.serverError;
-  if (storesError(record)) return t.record.storedError;
-  return t.statusMeanings[record.awaits_outcome ? "unknown" : record.status];
-}
 
 function causeTitle(record: StoredRecord) {
   if (record.progress) return t.steps.why;
@@ -50,10 +39,11 @@ function History({ id }: { id: string }) {
 }
 
 function Heading({ id, record }: { id: string; record?: StoredRecord }) {
+  const key = record && shownKey(record);
   const title = (
     <>
       <span class="clamp">
-        <Text value={record?.key?.trim() ? record.key : id} mono />
+        <Text value={key?.trim() ? key : id} mono />
       </span>
       {record && <StatusBadge record={record} />}
       {record?.archived && <Badge tone="neutral">{t.record.archived}</Badge>}
@@ -73,7 +63,9 @@ function Heading({ id, record }: { id: string; record?: StoredRecord }) {
         {record && (
           <ActionButtons
             record={record}
-            actions={record.standing?.open ? ["acknowledge"] : [...settleActions(record), "purge"]}
+            actions={
+              record.standing?.open || record.parent?.open ? settleActions(record) : [...settleActions(record), "purge"]
+            }
           />
         )}
       </PageHeader>

@@ -1,5 +1,6 @@
 import type { Standing } from "../../api/types";
 import { Card } from "../../components/Layout";
+import { stepLabel } from "../../components/RequestSummary";
 import { type Column, Table } from "../../components/Table";
 import { Text } from "../../components/Text";
 import { t } from "../../i18n";
@@ -11,7 +12,7 @@ export function StandingEffects({ standing }: { standing: Standing }) {
     {
       title: t.steps.step,
       kind: "main",
-      cell: ({ step, item }) => <Text value={item ? `${step}[${item}]` : step} mono />,
+      cell: ({ step, item }) => <Text value={stepLabel({ name: step, item })} mono />,
     },
     { title: t.standing.stepKey, cell: ({ key }) => <Text value={key} mono /> },
   ];

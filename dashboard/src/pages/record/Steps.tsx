@@ -2,11 +2,10 @@ import type { Progress, Step } from "../../api/types";
 import { Badge, statusTones } from "../../components/Badge";
 import { Card } from "../../components/Layout";
 import { RecordLink } from "../../components/RecordLink";
+import { stepLabel } from "../../components/RequestSummary";
 import { type Column, Table } from "../../components/Table";
 import { Text, Timestamp } from "../../components/Text";
 import { t } from "../../i18n";
-
-const label = ({ name, item }: Step) => (item ? `${name}[${item}]` : name);
 
 function StepStatus({ step }: { step: Step }) {
   const status = step.awaits_outcome ? "unknown" : step.status;
@@ -26,7 +25,7 @@ export function Steps({ progress }: { progress: Progress }) {
       title: t.steps.step,
       kind: "main",
       cell: (step) =>
-        step.id ? <RecordLink id={step.id} recordKey={label(step)} /> : <Text value={label(step)} mono />,
+        step.id ? <RecordLink id={step.id} recordKey={stepLabel(step)} /> : <Text value={stepLabel(step)} mono />,
     },
     { title: t.fields.status, kind: "fit", narrow: "bare", cell: (step) => <StepStatus step={step} /> },
     { title: t.fields.attempts, kind: "number", cell: (step) => step.id && step.attempts },
@@ -41,7 +40,7 @@ export function Steps({ progress }: { progress: Progress }) {
   );
   return (
     <Card title={t.steps.title} about={progress.truncated ? t.steps.truncated : until}>
-      <Table columns={columns} rows={progress.steps} rowKey={label} />
+      <Table columns={columns} rows={progress.steps} rowKey={stepLabel} />
     </Card>
   );
 }

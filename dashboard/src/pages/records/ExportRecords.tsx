@@ -26,8 +26,10 @@ const cell = (record: StoredRecord, member: (typeof members)[number]) =>
 
 /** Each business field gets a column. The prefix keeps a field such as `id` apart from the record's own member. */
 function save(name: string, records: StoredRecord[]) {
-  const fieldsOf = (record: StoredRecord) =>
-    Object.entries(record.fields).map(([field, value]) => [`fields.${field}`, value] as const);
+  const fieldsOf = ({ fields, parent }: StoredRecord) => [
+    ...(parent ? [["request_key", parent.key] as const] : []),
+    ...Object.entries(fields).map(([field, value]) => [`fields.${field}`, value] as const),
+  ];
   const fieldColumns = new Set(records.flatMap(fieldsOf).map(([column]) => column));
   const rows = records.map((record) =>
     Object.fromEntries([...members.map((member) => [member, cell(record, member)] as const), ...fieldsOf(record)]),

@@ -7,7 +7,7 @@ import { asRange, OperationFilter, ranges, Select, TextFilter } from "../../comp
 import { t } from "../../i18n";
 import { localTime, partialCount } from "../../lib/format";
 import { setFilters } from "../../lib/route";
-import { type Filters, readsEachRecord } from "./useRecordList";
+import { type Filters, privateNames, readsEachRecord } from "./useRecordList";
 
 function StatusCount({ status, query: { operation, from, to, archive } }: { status: RecordStatus; query: Parameters }) {
   const { data } = useQuery<RecordCount>(withQuery("record-count", { status, operation, from, to, archive }), 60);
@@ -88,7 +88,7 @@ export function TimeFilter({ from, to }: Parameters) {
 export function TextFilters({ filters: { typed, change } }: { filters: Filters }) {
   return (
     <>
-      {(["contains", "field", "caller"] as const).map((name) => (
+      {privateNames.map((name) => (
         <TextFilter
           name={name}
           label={t.records.filters[name]}

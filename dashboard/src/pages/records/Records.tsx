@@ -3,8 +3,9 @@ import type { Parameters } from "../../api/client";
 import { FileButton } from "../../bulk/FileButton";
 import { Icon } from "../../components/Icon";
 import { PageHeader } from "../../components/Layout";
-import { Empty } from "../../components/States";
+import { Empty, Notice } from "../../components/States";
 import { t } from "../../i18n";
+import { useShell } from "../../lib/context";
 import { href } from "../../lib/route";
 import { recordColumns } from "./columns";
 import { ExportRecords } from "./ExportRecords";
@@ -70,6 +71,7 @@ export function Records({ query }: { query: Parameters }) {
           </>
         )}
       </PageHeader>
+      {useShell().session.role !== "operator" && <Notice tone="neutral">{t.actions.viewer}</Notice>}
       <SearchBox searched={own?.text ?? ""} onSearch={start} />
       {own ? (
         <SearchResults search={own} scanRest={scanRest} stop={stop} />

@@ -1,7 +1,7 @@
 import type { StoredRecord } from "../../api/types";
 import { StatusBadge } from "../../components/Badge";
 import { RecordLink } from "../../components/RecordLink";
-import { RequestSummary } from "../../components/RequestSummary";
+import { RequestSummary, shownKey } from "../../components/RequestSummary";
 import type { Column } from "../../components/Table";
 import { Caller, Text, Timestamp } from "../../components/Text";
 import { t } from "../../i18n";
@@ -13,7 +13,7 @@ export const requestColumns = (): Column<StoredRecord>[] => [
     kind: "main",
     cell: (record) => (
       <>
-        <RecordLink id={record.id} recordKey={record.key} />
+        <RecordLink id={record.id} recordKey={shownKey(record)} />
         <small class="clamp">
           <Text value={record.operation} /> ·{" "}
           {record.key === null ? t.common.digestOnly : <Caller value={record.caller} />}

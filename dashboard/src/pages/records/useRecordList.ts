@@ -1,18 +1,13 @@
-import { useState } from "preact/hooks";
 import { type Parameters, post } from "../../api/client";
 import type { RecordFilter, RecordPage } from "../../api/types";
 import { useQuery } from "../../api/useQuery";
 import { fieldPattern } from "../../components/Filters";
 import { isListPaused } from "../../components/RefreshState";
-import { href, setFilters } from "../../lib/route";
+import { href, setFilters, useRoute } from "../../lib/route";
 
-/** The filters that may hold a key or personal data. They stay in memory and are sent only in request bodies. */
-export interface PrivateFilters {
-  contains?: string;
-  caller?: string;
-  /** "name=value" */
-  field?: string;
-}
+/** The filters that may hold a key or personal data. The address has only their names, and their values stay here. */
+export const privateNames = ["contains", "field", "caller"] as const;
+type PrivateFilters = Partial<Record<(typeof privateNames)[number], string>>;
 
 const pageSize = 50;
 const maxRequestsPerPage = 3;
@@ -42,11 +37,9 @@ async function loadPage(request: string): Promise<RecordPage> {
 
 /** The filters of the page at `path`: those in its address, the private ones, and those that it always has. */
 export function useFilters(path: string, address: Parameters, fixed: RecordFilter = {}) {
-  const [typed, setTyped] = useState(remembered.get(path) ?? {});
-  function remember(filters: PrivateFilters) {
-    remembered.set(path, filters);
-    setTyped(filters);
-  }
+  const inAddress = useRoute().query.private?.split(",");
+  const named = privateNames.filter((name) => inAddress?.includes(name));
+  const typed: PrivateFilters = Object.fromEntries(named.map((name) => [name, remembered.get(path)?.[name]]));
   const all = { ...address, contains: typed.contains, caller: typed.caller, fields: fieldFilter(typed.field) };
   const given = Object.entries(all).filter(([, value]) => value);
   const chosen: RecordFilter | undefined = given.length > 0 ? Object.fromEntries(given) : undefined;
@@ -55,16 +48,21 @@ export function useFilters(path: string, address: Parameters, fixed: RecordFilte
     chosen,
     typed,
     isInvalid: Boolean(typed.field) && !new RegExp(`^${fieldPattern}$`).test(typed.field ?? ""),
+    missing: named.filter((name) => !typed[name]),
     change: (changes: PrivateFilters) => {
-      remember({ ...typed, ...changes });
-      setFilters({}); // back to the first page
+      const filters = { ...typed, ...changes };
+      remembered.set(path, filters);
+      setFilters({ private: privateNames.filter((name) => filters[name]).join() });
     },
-    clear: () => {
-      remember({});
-      location.hash = href(path);
-    },
+    clear: () => void (location.hash = href(path)),
   };
 }
+
+/** The attributes of a link to a caller's records. */
+export const callerLink = (caller: string, operation: string) => ({
+  href: href("records", { operation, private: "caller" }),
+  onClick: () => void remembered.set("records", { caller }),
+});
 
 export type Filters = ReturnType<typeof useFilters>;
 
