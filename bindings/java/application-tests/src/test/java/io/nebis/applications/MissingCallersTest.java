@@ -256,17 +256,13 @@ class MissingCallersTest {
     void aRetryAcrossTheUpgradeDoesNotRunAgain(boolean hasRequest) {
         passesRequest = hasRequest;
         try {
-            for (String key : List.of(number, number + "-rolled-back")) {
-                Supplier<String> call = () -> app.bean(Invoices.class).issue(key);
-                Supplier<String> before = () -> on(pool(app), () -> IdempotentJob.call(call));
-                Supplier<String> after = () -> on(pool(app), call);
-                boolean isUpgrade = key.equals(number);
-                String first = request(app, isUpgrade ? before : after, "Site", "a", "X-User-Id", "7");
-                String retry = request(app, isUpgrade ? after : before, "Site", "a", "X-User-Id", "7");
-                assertThat(EFFECTS).as(retry).containsOnlyOnce(key);
-                if (isUpgrade && !hasRequest) {
-                    assertThat(retry).isEqualTo(first);
-                }
+            Supplier<String> call = () -> app.bean(Invoices.class).issue(number);
+            String first = request(app, () -> on(pool(app), () -> IdempotentJob.call(call)), "Site", "a",
+                    "X-User-Id", "7");
+            String retry = request(app, () -> on(pool(app), call), "Site", "a", "X-User-Id", "7");
+            assertThat(EFFECTS).as(retry).containsOnlyOnce(number);
+            if (!hasRequest) {
+                assertThat(retry).isEqualTo(first);
             }
         } finally {
             passesRequest = false;

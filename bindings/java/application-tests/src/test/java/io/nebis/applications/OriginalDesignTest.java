@@ -235,7 +235,7 @@ class OriginalDesignTest {
     @Test
     void theGeneralListDoesNotRepeatACommittedRow() {
         failAfter(() -> bookings.book(key), new CannotAcquireLockException("locked"));
-        assertThat(post("/content", 1).body()).isEqualTo("locked");
+        App.assertProblem("outcome-unknown", post("/content", 1));
         assertThat(post("/content", 1).statusCode()).as("the half-done request is held").isEqualTo(409);
         assertThat(rows(key)).isOne();
     }

@@ -55,7 +55,9 @@ class ServerErrorsTest {
     void aResolverDecidesAServerErrorButNoRefusal() {
         try (App app = App.start(List.of(Payments.class, Bank.class), "nebis.idempotent.effects=external",
                 "nebis.idempotent.service=server-errors")) {
-            assertThat(sendTwice(app, "/resolved", 500)).containsExactly("500 failed", "200 paid");
+            assertThat(sendTwice(app, "/resolved", 500)).satisfiesExactly(
+                    first -> assertThat(first).startsWith("503").contains("problem:unfinished"),
+                    retry -> assertThat(retry).isEqualTo("200 paid"));
             assertThat(sendTwice(app, "/resolved", 503)).containsExactly("503 failed", "200 paid");
             assertThat(sendTwice(app, "/resolved", 402)).containsExactly("402 failed", "402 failed");
             assertThat(sendTwice(app, "/unresolved", 500)).containsExactly("500 failed", "500 failed");

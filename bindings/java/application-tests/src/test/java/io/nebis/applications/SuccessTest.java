@@ -283,12 +283,12 @@ class SuccessTest {
     void aFailureBeforeTheMarkFreesTheKey() {
         send("/marking", () -> ResponseEntity.status(402).body("balance too low"));
         AtomicReference<IdempotentContext> failed = new AtomicReference<>();
-        failAfter("/marking", () -> {
+        failAfter(500, () -> {
             pay();
             failed.set(IdempotentContext.current());
         });
         assertThatThrownBy(failed.get()::markEffectStart).hasMessageContaining("must not start");
-        failAfter("/marking", () -> IdempotentContext.current().markEffectStart());
+        failAfter(409, () -> IdempotentContext.current().markEffectStart());
         assertProblem("outcome-unknown", send("/marking", this::pay));
         assertThat(RUNS).hasValue(3);
     }
@@ -300,7 +300,7 @@ class SuccessTest {
         separate.setPropagationBehavior(TransactionTemplate.PROPAGATION_REQUIRES_NEW);
         for (Runnable effect : List.<Runnable>of(() -> separate.execute(status -> pay()), () -> services.send(key))) {
             newKey();
-            failAfter("/marking", effect);
+            failAfter(409, effect);
             assertProblem("outcome-unknown", send("/marking", this::pay));
         }
     }
@@ -309,7 +309,7 @@ class SuccessTest {
     void aCorrectedRequestRunsOnlyAfterAListedException() {
         send("/external", () -> Math.toIntExact(Long.MAX_VALUE));
         work = () -> Integer.parseInt("not listed");
-        assertThat(app.post("/external", "corrected", "Key", key).statusCode()).isEqualTo(500);
+        assertProblem("outcome-unknown", app.post("/external", "corrected", "Key", key));
         assertProblem("mismatch", app.post("/external", "corrected again", "Key", key));
         assertThat(RUNS).hasValue(2);
     }
@@ -324,11 +324,11 @@ class SuccessTest {
         return app.post(path, "order", "Key", key);
     }
 
-    private void failAfter(String path, Runnable steps) {
-        assertThat(send(path, () -> {
+    private void failAfter(int status, Runnable steps) {
+        assertThat(send("/marking", () -> {
             steps.run();
             throw new IllegalStateException("a bug");
-        }).statusCode()).isEqualTo(500);
+        }).statusCode()).isEqualTo(status);
     }
 
     private String pay() {

@@ -11,6 +11,7 @@ import io.nebis.spring.StepFault;
 import java.net.http.HttpResponse;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.context.annotation.Import;
@@ -36,7 +37,7 @@ class WebFluxStepsTest {
     }
 
     @RestController
-    @Import({Bank.class, WithHandler.class})
+    @Import({Bank.class, WithHandler.class, Orders.class, Refusing.class})
     static class Checkout {
         @Autowired
         private Bank bank;
@@ -68,6 +69,46 @@ class WebFluxStepsTest {
         ResponseEntity<String> refused(IdempotentException refusal) {
             return ResponseEntity.ok("envelope " + refusal.getProblem());
         }
+    }
+
+    static class Orders {
+        @Autowired
+        private Bank bank;
+
+        @Idempotent(bizType = "refusable", keyFromHeader = "Idempotency-Key", scope = "public", steps = "charge")
+        public Mono<String> place() {
+            return bank.charge();
+        }
+    }
+
+    @RestController
+    static class Refusing {
+        @Autowired
+        private Orders orders;
+
+        /** The status 0 leaves the answer to the handler. */
+        @PostMapping("/refusing")
+        public Mono<ResponseEntity<String>> order(@RequestBody int status) {
+            return orders.place().map(ResponseEntity::ok).onErrorResume(failure -> status == 0
+                    ? Mono.error(new ArithmeticException())
+                    : Mono.just(ResponseEntity.status(status).body(status == 404 ? null : "own")));
+        }
+
+        @ExceptionHandler(ArithmeticException.class)
+        ResponseEntity<String> failed() {
+            return ResponseEntity.badRequest().body("own");
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 503", "400, 503", "404, 503", "500, 503", "202, 202", "429, 429"})
+    void anOpenRequestIsNotRefused(String own, int sent) {
+        String[] key = {"Idempotency-Key", App.unique()};
+        App.bean(IdempotentRecords.class).failStep("refusable.charge", StepFault.AFTER);
+        HttpResponse<String> first = App.post("/refusing", own, key);
+        assertThat(first.statusCode()).isEqualTo(sent);
+        assertThat(first.body()).contains(sent == 503 ? "problem:unfinished" : "own");
+        assertThat(App.post("/refusing", own, key).body()).isEqualTo("paid");
     }
 
     @Test

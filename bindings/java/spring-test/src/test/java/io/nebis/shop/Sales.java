@@ -7,6 +7,7 @@ import io.nebis.spring.IdempotentStep;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.http.ResponseEntity;
 import org.springframework.stereotype.Service;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.web.bind.annotation.PostMapping;
@@ -22,11 +23,13 @@ public class Sales {
     @Autowired Services services;
     @Autowired Points points;
     @Autowired Cards cards;
+    @Autowired Till till;
 
     /** The steps. */
     @Service
     public static class Cards {
         @Autowired Partners partners;
+        @Autowired Points points;
 
         @IdempotentStep(value = "price", kind = "lookup")
         public long price() {
@@ -41,6 +44,12 @@ public class Sales {
         @IdempotentStep(value = "payWithoutKey", effects = "external")
         public void payWithoutKey(String order) {
             partners.send("charge", order);
+        }
+
+        @IdempotentStep(value = "payAndLog", effects = "external")
+        public void payAndLog(String order) {
+            partners.send("charge", order);
+            points.grant(order);
         }
     }
 
@@ -59,6 +68,43 @@ public class Sales {
             default -> Long.toString(cards.price());
         });
         points.grant(order);
+        return "sold";
+    }
+
+    /** The transaction of a sale that a controller answers for. */
+    @Service
+    public static class Till {
+        @Autowired Services services;
+        @Autowired Cards cards;
+
+        @Transactional
+        @Idempotent(bizType = "till", effects = "database", keyFromHeader = Shop.KEY, steps = "pay")
+        public void sell(String order) {
+            cards.pay(order, "");
+            services.save(order);
+        }
+    }
+
+    /** With {@code thenGrants}, it also fails after its request has ended. */
+    @PostMapping("/caughtSale")
+    public ResponseEntity<String> caughtSale(@RequestParam String order, @RequestParam boolean thenGrants) {
+        try {
+            till.sell(order);
+            if (thenGrants) {
+                points.grant(order);
+            }
+            return ResponseEntity.ok("sold");
+        } catch (RuntimeException failure) {
+            return ResponseEntity.badRequest().body("the payment has failed");
+        }
+    }
+
+    @PostMapping("/loggedSale")
+    @Transactional
+    @Idempotent(bizType = "loggedSale", effects = "database", keyFromHeader = Shop.KEY, steps = "payAndLog")
+    public String loggedSale(@RequestParam String order) {
+        cards.payAndLog(order);
+        services.save(order);
         return "sold";
     }
 

@@ -190,6 +190,11 @@ public final class NativeCall implements AutoCloseable {
         return locked(() -> handle == 0 || Api.HAS_STEP_EFFECTS.test(handle));
     }
 
+    /** Returns whether a step whose replayed success cannot be used runs when it is called again. */
+    public boolean allowSecondRun(int stepId) {
+        return locked(() -> handle != 0 && Api.ALLOW_SECOND_RUN.test(handle, stepId));
+    }
+
     /** Lets an abandoned request start steps, and end, without a replay of its finished steps. */
     public void beginUndo() {
         runBlocking(() -> Api.BEGIN_UNDO.check(handle()));

@@ -125,6 +125,11 @@ public final class NativeOperation {
         engine.use(_ -> Api.DESCRIBE_VALUES.check(handle, shape, hasStatus));
     }
 
+    /** Names the exceptions with which an operator may settle this step as refused. */
+    public void declareRefusalTypes(List<String> names) {
+        engine.use(_ -> Api.DECLARE_REFUSAL_TYPES.check(handle, names));
+    }
+
     /**
      * Tells the engine what its settings do not show.
      *

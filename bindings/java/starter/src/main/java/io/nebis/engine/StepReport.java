@@ -16,5 +16,9 @@ public enum StepReport {
     /** It may have had such an effect, so it is stopped unless it ends now. */
     HAD_OWN_EFFECT,
     /** It has had none, whatever was reported before. */
-    HAD_NO_OWN_EFFECT
+    HAD_NO_OWN_EFFECT,
+    /** It had written in a transaction of the request that was rolled back. */
+    LOST_ROWS,
+    /** The request's transaction is about to commit, and has written no rows. */
+    COMMITS_NO_ROWS
 }

@@ -139,10 +139,9 @@ public @interface Idempotent {
      * gets the stored values of the finished steps, and continues. A {@code @Transactional} method that also writes
      * rows has the {@link #effects} "database", and its rows commit with its result. Any other has no effects.
      *
-     * <p>An exception that leaves the request unfinished is answered with 503 "unfinished". A handler for
-     * {@link IdempotentException} can write the body, but cannot change that status. A handler for the exception's own
-     * class, or its {@code @ResponseStatus}, takes precedence, unless the request has {@link #onAbandoned} or waits for
-     * an operator.
+     * <p>An exception that leaves the request unfinished is answered with 503 "unfinished". That replaces a
+     * 4xx or 500 of any handler or {@code catch} block, except 401, 408 and 429. A handler for
+     * {@link IdempotentException} can write the body.
      *
      * <p>Do not call the method inside a transaction that its steps would join. Such a step has no result before the
      * commit, so the request cannot go on.
@@ -150,8 +149,9 @@ public @interface Idempotent {
     String[] steps() default {};
 
     /**
-     * For a method with {@link #steps}: the name of the {@link AbandonedCallback} bean that finishes or undoes the
-     * requests whose clients do not retry. The method's arguments are then stored.
+     * For a method with {@link #steps}: "resume", which finishes the requests whose clients do not retry, or the name
+     * of an {@link AbandonedCallback} bean. The method's arguments are then stored. The built-in "resume" restores only
+     * the caller's name, and leaves a request that is older than 12 hours to an operator.
      *
      * <p>Use the setting "redact" for a secret in a field of an argument, but see {@link AbandonedRequest}.
      */

@@ -84,7 +84,7 @@ public interface IdempotentContext {
      * or without a transaction. What it writes in a transaction that stays open still counts. So do a nested "external"
      * method, and a call with an idempotency key. A Mono uses {@code IdempotentMonos.withoutEffect}.
      *
-     * <p>It also covers the tasks that the work submits.
+     * <p>It also covers the tasks that the work submits. {@link WithoutEffect} does the same for each call of a method.
      */
     default void withoutEffect(Runnable work) {
         EffectScope.withoutEffect(work);

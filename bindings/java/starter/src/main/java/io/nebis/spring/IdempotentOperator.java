@@ -53,15 +53,17 @@ public interface IdempotentOperator {
      * @param cause why the outcome is or was unknown, or null
      * @param providerKey what {@link IdempotentContext#providerKey} gave its attempt; null unless it is open
      * @param rowsMissing the method's own transaction has rolled back, or may have
+     * @param requestKey for a step, the key of its request; otherwise null
      */
     record Entry(String id, long version, String bizType, State state, @Nullable String key,
                  @Nullable String principal, @Nullable String tenant, Map<String, String> fields, Instant created,
-                 @Nullable String cause, @Nullable String providerKey, boolean rowsMissing) {
+                 @Nullable String cause, @Nullable String providerKey, boolean rowsMissing,
+                 @Nullable String requestKey) {
         /** Creates an entry without a provider's key, whose rows are not in doubt. */
         public Entry(String id, long version, String bizType, State state, @Nullable String key,
                      @Nullable String principal, @Nullable String tenant, Map<String, String> fields, Instant created,
                      @Nullable String cause) {
-            this(id, version, bizType, state, key, principal, tenant, fields, created, cause, null, false);
+            this(id, version, bizType, state, key, principal, tenant, fields, created, cause, null, false, null);
         }
 
         @Override

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.orders;
 
+import io.nebis.spring.IdempotentContext;
 import io.nebis.spring.IdempotentStep;
 import java.util.Collections;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -18,6 +20,8 @@ public class Bank {
     static final String NO_FUNDS = "no funds";
     static final List<String> CHARGES = new CopyOnWriteArrayList<>();
     static final List<String> REFUNDS = new CopyOnWriteArrayList<>();
+    static final List<String> KEYS = new CopyOnWriteArrayList<>();
+    static final AtomicBoolean DECLINES_ONCE = new AtomicBoolean();
     /** Runs once, inside the next charge and after its effect. */
     static final AtomicReference<Callable<?>> AFTER_CHARGE = new AtomicReference<>();
 
@@ -44,6 +48,19 @@ public class Bank {
             work.call();
         }
         return "payment-" + order;
+    }
+
+    /** Its provider recognizes a repeated key. */
+    @IdempotentStep(value = "keyed", effects = "external", finalExceptions = Declined.class,
+            settings = "on-unknown=retry")
+    public String chargeAndLog(String order, String card) throws Exception {
+        String key = IdempotentContext.current().providerKey();
+        KEYS.add(key);
+        if (NO_FUNDS.equals(card) || DECLINES_ONCE.getAndSet(false)) {
+            throw new Declined();
+        }
+        jdbc.update("INSERT INTO step_orders VALUES (?, ?, NULL)", UUID.randomUUID().toString(), "log-" + order);
+        return "call " + KEYS.size();
     }
 
     @IdempotentStep(value = "refund", effects = "external", undoes = "charge")

@@ -81,6 +81,7 @@ abstract class Fixture {
         Orders.body = this::saveAndPay;
         Shop.callback = request -> AbandonedAction.WAIT;
         Bank.AFTER_CHARGE.set(null);
+        Bank.KEYS.clear();
         outside.update("DELETE FROM step_record");
     }
 

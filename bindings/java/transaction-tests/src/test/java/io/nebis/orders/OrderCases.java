@@ -171,6 +171,7 @@ abstract class OrderCases extends Fixture {
         };
         assertThatThrownBy(this::place).isInstanceOf(Bank.Declined.class);
         assertThatThrownBy(this::place).isInstanceOf(Bank.Declined.class);
+        assertProblem("mismatch", () -> orders.place(key, "another card"));
         assertState(1, 0, 0);
     }
 
@@ -322,21 +323,71 @@ abstract class OrderCases extends Fixture {
         assertThat(rows("fee-" + key)).isOne();
     }
 
+    private String payWithAStepThatWrites(String order) throws Exception {
+        Consumer<String> row = save(order);
+        Bank.AFTER_CHARGE.set(() -> {
+            row.accept("payment-" + order);
+            return null;
+        });
+        return bank.charge(order, CARD);
+    }
+
     @Test
-    void aStepThatWritesStopsItsRequestEvenIfTheMethodGoesOn() {
+    void theRowOfAStepCommitsWithItsRequest() throws Exception {
+        Orders.body = this::payWithAStepThatWrites;
+        assertFinishes(this::place);
+    }
+
+    @Test
+    void aReplayThatWouldLoseTheRowOfAStepStopsTheRequest() {
+        Orders.body = order -> rollBack(payWithAStepThatWrites(order));
+        assertProblem("unfinished", this::place);
+        Orders.body = this::payWithAStepThatWrites;
+        assertProblem("stopped", this::place);
+        assertOpen(1);
+    }
+
+    @Test
+    void aRepeatableStepRunsAgainForItsRowAndItsFailureStartsNoFallback() throws Exception {
+        Orders.body = order -> rollBack(bank.chargeAndLog(order, CARD));
+        assertProblem("unfinished", this::place);
         Orders.body = order -> {
-            Consumer<String> row = save(order);
-            Bank.AFTER_CHARGE.set(() -> {
-                row.accept("set by the step");
-                return null;
-            });
-            assertThatThrownBy(() -> bank.charge(order, CARD)).hasMessageContaining("its step 'charge' has written");
-            return "placed";
+            try {
+                return bank.chargeAndLog(order, CARD);
+            } catch (Bank.Declined declined) {
+                bank.refund(order);
+                return "refused";
+            }
         };
+        Bank.DECLINES_ONCE.set(true);
         assertThatThrownBy(this::place).isInstanceOf(IdempotentException.class);
-        Orders.body = this::saveAndPay;
-        assertProblem("outcome-unknown", this::place);
-        assertState(0, 1, 1);
+        assertThat(Bank.REFUNDS).doesNotContain(key);
+        assertOpen(0);
+        assertThat(List.of(place(), place())).containsOnly("call 3");
+        assertThat(Bank.KEYS).hasSize(3).containsOnly(Bank.KEYS.getFirst());
+        assertThat(rows("log-" + key)).isOne();
+    }
+
+    @Test
+    void anotherCardTakesTheKeyOfAnOrderThatWasOnlyDeclined() throws Exception {
+        Orders.body = order -> bank.chargeAndLog(order, Bank.NO_FUNDS);
+        assertThatThrownBy(this::place).isInstanceOf(Bank.Declined.class);
+        assertThatThrownBy(this::place).isInstanceOf(Bank.Declined.class);
+        Orders.body = order -> bank.chargeAndLog(order, CARD);
+        assertThat(orders.place(key, "another card")).isEqualTo("call 2");
+        assertThat(Bank.KEYS).doesNotHaveDuplicates();
+        assertProblem("mismatch", this::place);
+    }
+
+    @Test
+    void anOperatorsRefusalRollsBackAndKeepsTheKey() {
+        loseTheBanksReply();
+        assertThatThrownBy(this::place).isInstanceOf(IOException.class);
+        operator.settle(operator.find("order.charge", key).getFirst(), Finding.refused(new Bank.Declined()), "test",
+                "not on the statement");
+        assertThatThrownBy(this::place).isInstanceOf(Bank.Declined.class);
+        assertState(0, 1, 0);
+        assertProblem("mismatch", () -> orders.place(key, "another card"));
     }
 
     @Test

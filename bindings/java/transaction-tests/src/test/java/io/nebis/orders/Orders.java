@@ -25,7 +25,7 @@ public class Orders {
 
     @Transactional
     @Idempotent(bizType = "order", effects = "database", keyExpression = "#order",
-            steps = {"number", "fee", "charge", "refund"}, finalExceptions = SoldOut.class,
+            steps = {"number", "fee", "charge", "keyed", "refund"}, finalExceptions = SoldOut.class,
             failureExpression = "#result == 'refused'")
     public String place(String order, String cart) throws Exception {
         return body.run(order);

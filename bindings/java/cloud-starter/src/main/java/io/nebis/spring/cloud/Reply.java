@@ -2,7 +2,7 @@
 package io.nebis.spring.cloud;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.nebis.spring.web.UnfinishedRequest;
+import io.nebis.spring.web.OpenRequest;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -36,7 +36,7 @@ record Reply(int status, String problem, String retryAfter, boolean replayed, bo
                 && headers.apply("Content-Encoding") == null;
         boolean failed = status >= 400 || cutOff || Envelopes.isFailure(json);
         String problem = word.find() ? word.group(1) : "";
-        boolean unfinished = status == 503 && "true".equals(headers.apply(UnfinishedRequest.HEADER));
+        boolean unfinished = status == 503 && "true".equals(headers.apply(OpenRequest.HEADER));
         return new Reply(status, unfinished ? "unfinished" : problem, headers.apply("Retry-After"),
                 "true".equals(headers.apply("Idempotency-Replayed")), failed, cutOff);
     }

@@ -18,6 +18,9 @@ import java.util.stream.Stream;
 final class Judge {
     static final String TWO_KEYS_REMEDY = "Each key has its own record. Make the order's id the key, or change the "
             + "order's state with a conditional UPDATE before the effect.";
+    static final String KEEP_STATE = " Keep that state after an error, unless the effect is undone.";
+    static final String NEW_KEY_REMEDY = "The client is refused although an effect stands, so it takes a new key. "
+            + "Answer with 503 or 409, or undo the effect first.";
     static final String TWO_WAYS_REMEDY = "Each method has its own records. Let both ways call one protected method "
             + "whose key is the order's id, or change the order's state with a conditional UPDATE before the effect.";
 
@@ -90,8 +93,7 @@ final class Judge {
     /** The first request may still be open, so only a doubled effect counts. */
     CrashReport.Row afterError(Scenarios.Interruption one, String what, Reply second, Counts effects, String remedy) {
         return row(one.faults().get(0) + ", then " + what, one.point().line(), new Client.Retries(second), effects,
-                isDoubledWhileOpen(effects) ? Verdict.DOUBLED : Verdict.OK,
-                remedy + " Keep that state after an error, unless the effect is undone.");
+                isDoubledWhileOpen(effects) ? Verdict.DOUBLED : Verdict.OK, remedy);
     }
 
     /** Returns a row if any run has written after the transaction that its method declares as the last. */
@@ -290,6 +292,11 @@ final class Judge {
             return "The retry passes other arguments to " + Methods.nameOf(step) + ", such as a new id or another "
                     + "price. Take that value from a step of the kind LOOKUP. In place of a generated id, send "
                     + "providerKey(), and store the provider's id in your row.";
+        }
+        if (last.stepWithLostRows().isPresent()) {
+            return "A row of " + Methods.nameOf(last.stepWithLostRows().get()) + " rolls back with its request, and a "
+                    + "replay would lose it. Write it in the method, or set on-unknown=retry if the provider "
+                    + "recognizes a repeated key.";
         }
         if (hasMissedItsSteps(last)) {
             return "The retry ends before it has replayed its finished steps, as when a product has sold out since. "

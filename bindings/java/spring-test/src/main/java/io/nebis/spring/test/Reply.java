@@ -47,9 +47,13 @@ record Reply(List<ProtectedCall> calls, Response response, Throwable clientFailu
 
     /** Returns the step that the attempt has called with other arguments than an earlier one, if that stopped it. */
     Optional<IdempotentMethod> stepWithOtherArguments() {
+        return stoppedStep("with other arguments");
+    }
+
+    private Optional<IdempotentMethod> stoppedStep(String reason) {
         return calls.stream().filter(call -> call.method != null && call.method.isStep()
                 && call.failure instanceof IdempotentException refusal && "stopped".equals(refusal.getProblem())
-                && refusal.getMessage().contains("with other arguments")).map(call -> call.method).findFirst();
+                && refusal.getMessage().contains(reason)).map(call -> call.method).findFirst();
     }
 
     /** Returns the exception that left a protected method, or null. */
@@ -60,6 +64,16 @@ record Reply(List<ProtectedCall> calls, Response response, Throwable clientFailu
     boolean isFailure() {
         return status() >= 400 || clientFailure != null || failure() != null
                 || outermost().anyMatch(call -> call.returnedFailure);
+    }
+
+    /** Returns whether a client gives its key up after this answer. */
+    boolean isRefusal() {
+        return status() / 100 == 4 && !List.of(401, 408, 409, 429).contains(status());
+    }
+
+    /** Returns the step whose replay would have lacked its rows, if that stopped the attempt. */
+    Optional<IdempotentMethod> stepWithLostRows() {
+        return stoppedStep("were rolled back");
     }
 
     /** Returns whether a protected controller or listener has itself returned a failure, which its sender gets. */

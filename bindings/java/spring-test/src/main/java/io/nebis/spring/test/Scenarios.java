@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
@@ -72,11 +73,14 @@ final class Scenarios {
                 interruptEverywhere(learned.points());
                 judge.learnFrom(interruptions);
                 interruptions.stream().map(judge::interrupted).forEach(rows::add);
+                afterErrors(Reply::isRefusal, "a new key", this::withNewKey, Judge.NEW_KEY_REMEDY);
                 if (plan.secondKey != null) {
-                    afterErrors("a second key", this::withSecondKey, Judge.TWO_KEYS_REMEDY);
+                    afterErrors(Reply::isFailure, "a second key", this::withSecondKey,
+                            Judge.TWO_KEYS_REMEDY + Judge.KEEP_STATE);
                 }
                 if (plan.otherWay != null) {
-                    afterErrors("the other way", () -> plan.otherWay, Judge.TWO_WAYS_REMEDY);
+                    afterErrors(Reply::isFailure, "the other way", () -> plan.otherWay,
+                            Judge.TWO_WAYS_REMEDY + Judge.KEEP_STATE);
                 }
                 Evidence.checkCountersMove(clean, interruptions);
                 notes.warnOfFalseFailures(judge, interruptions);
@@ -195,19 +199,25 @@ final class Scenarios {
     }
 
     /** A sender who has got an error may try the same order with a new key, or in another way. */
-    private void afterErrors(String what, Supplier<CrashTest.Action> other, String remedy) {
+    private void afterErrors(Predicate<Reply> isError, String what, Supplier<CrashTest.Action> other, String remedy) {
         for (Interruption one : interruptions) {
-            if (one.faults().size() > 1 || one.attempt().isDead() || !Reply.of(one.attempt()).isFailure()) {
+            if (one.faults().size() > 1 || one.attempt().isDead() || !isError.test(Reply.of(one.attempt()))) {
                 continue;
             }
             showProgress(one.faults().get(0));
             String order = newKey();
+            CrashTest.Action next = other.get();
             Counts before = client.count();
             client.send(plan.request, order, one.faults(), 1);
-            Reply second = client.send(other.get(), order);
+            Reply second = client.send(next, order);
             rows.add(judge.afterError(one, what, second, since(before), remedy));
             client.retry(order); // leaves no request open that a callback would finish during a later scenario
         }
+    }
+
+    private CrashTest.Action withNewKey() {
+        String key = newKey();
+        return _ -> plan.request.run(key);
     }
 
     private CrashTest.Action withSecondKey() {

@@ -357,4 +357,22 @@ class H2CrashTest extends EffectMarkCases {
                 "did not end within 200 ms");
         never.countDown();
     }
+
+    @Test
+    void aClientThatIsRefusedTakesANewKey() {
+        CrashReport open = plan("caughtSale?thenGrants=false", "orders payments").run();
+        assertThat(scenarios(open, Verdict.DOUBLED)).noneMatch(one -> one.startsWith("fail after POST /keyed"));
+        assertThat(scenarios(open, Verdict.OK)).contains("fail after POST /keyed");
+
+        CrashReport ended = plan("caughtSale?thenGrants=true", "orders payments").run();
+        assertThat(scenarios(ended, Verdict.DOUBLED)).contains("fail before INSERT INTO crash_points, then a new key");
+        assertThat(ended.toString()).contains("The client is refused although an effect stands");
+    }
+
+    @Test
+    void theRowThatAReplayWouldLoseIsReported() {
+        CrashReport report = plan("loggedSale", "orders charges points").run();
+        assertThat(scenarios(report, Verdict.STUCK)).contains("die before commit");
+        assertThat(report.toString()).contains("A row of payAndLog() rolls back with its request");
+    }
 }

@@ -28,7 +28,7 @@ public final class NativeLibrary {
     public static final String EXTRACT_TO_PROPERTY = "nebis.library.extract-to";
 
     /** The NEBIS_API_VERSION for which the starter describes the structures and functions. */
-    public static final int API_VERSION = 8;
+    public static final int API_VERSION = 9;
 
     private static final String REQUIREMENTS = "The starter needs Linux (glibc 2.28 or musl) or macOS 13 on x86-64 "
             + "or ARM64, or Windows 10 with an x86-64 JVM. See docs/install.md.";

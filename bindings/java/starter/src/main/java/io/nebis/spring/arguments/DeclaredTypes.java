@@ -4,7 +4,10 @@ package io.nebis.spring.arguments;
 import io.nebis.spring.json.DataClass;
 import io.nebis.spring.json.FieldJson;
 import io.nebis.spring.json.Scalars;
+import io.nebis.spring.json.ValueJson;
+import io.nebis.spring.support.Causes;
 import io.nebis.spring.support.Supertypes;
+import java.io.IOException;
 import java.lang.reflect.Modifier;
 import java.util.ArrayDeque;
 import java.util.Arrays;
@@ -36,6 +39,24 @@ public final class DeclaredTypes {
                 type -> Supertypes.isJdk(type) || ArgumentSnapshot.dataClassOfType(type, json) != null,
                 member -> !member.hidden() && !ArgumentSnapshot.isAssociation(member.field())
                         && !Modifier.isTransient(member.field().getModifiers()));
+    }
+
+    /** Returns a class that is no data, and of which the application's mapper cannot create an object either. */
+    public static Optional<Class<?>> findUnstorable(ResolvableType root, ValueJson json) {
+        return find(root, type -> !type.isInterface() && isUncompared(type, json.fields()) && lacksCreator(type, json),
+                type -> Supertypes.isJdk(type) || ArgumentSnapshot.dataClassOfType(type, json.fields()) != null,
+                member -> !member.hidden());
+    }
+
+    private static boolean lacksCreator(Class<?> type, ValueJson json) {
+        try {
+            json.codec(type, type).read(new byte[] {'{', '}'}, null);
+            return false;
+        } catch (IOException | RuntimeException failure) {
+            // Jackson 2 and 3 each have a class of this name.
+            return Causes.of(failure)
+                    .anyMatch(one -> "InvalidDefinitionException".equals(one.getClass().getSimpleName()));
+        }
     }
 
     private static boolean isUncompared(Class<?> type, FieldJson json) {

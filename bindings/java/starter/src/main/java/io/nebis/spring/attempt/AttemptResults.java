@@ -40,7 +40,7 @@ import io.nebis.spring.watch.effects.WriteWatch;
 import io.nebis.spring.watch.effects.Writes;
 import io.nebis.spring.web.ControllerExchange;
 import io.nebis.spring.web.HttpValues;
-import io.nebis.spring.web.UnfinishedRequest;
+import io.nebis.spring.web.OpenRequest;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Function;
@@ -120,8 +120,10 @@ public final class AttemptResults {
         }
     }
 
-    public void threw(Throwable failure) {
-        thrown = failure;
+    /** Returns the exception that the method's advice gets. */
+    public Throwable threw(Throwable failure) {
+        thrown = steps == null ? failure : steps.forCaller(failure);
+        return thrown;
     }
 
     /** Returns whether the method's last run ended with an exception. */
@@ -164,7 +166,7 @@ public final class AttemptResults {
                 cause instanceof IdempotentException own && "stopped".equals(own.getProblem()) && steps.threw(own))) {
             return false; // the engine has ended the stopped request, because it is fully undone
         }
-        if (failure != null || !method.hasSteps() || !UnfinishedRequest.isOpen(answer)) {
+        if (failure != null || !method.hasSteps() || !OpenRequest.isLeftOpen(answer.problem())) {
             return true;
         }
         // A request that marks itself tells its client of the failure. A listener would acknowledge its message.
@@ -175,8 +177,8 @@ public final class AttemptResults {
     void delivering(Throwable failure) {
         if (stepCall != null) {
             stepCall.ran(call.answer(), failure);
-        } else if (failure != null) {
-            parts.answers().noteOwnFailure(failure, call, invocation);
+        } else {
+            parts.answers().noteOwnResult(failure, call, invocation);
         }
     }
 
@@ -190,7 +192,8 @@ public final class AttemptResults {
 
     /** A commit ends the request. So an exception that a retry could get past rolls back, even a checked one. */
     boolean mayCommitAfter(Throwable failure, boolean isWanted) {
-        if (failure == null || isRetryable(failure)) {
+        // No method was written for what an operator decides.
+        if (failure == null || isRetryable(failure) || Causes.of(failure).anyMatch(steps::isSettled)) {
             return failure == null && !markedNotExecuted;
         }
         Declaration declared = choose(failure).declaration();
@@ -315,10 +318,7 @@ public final class AttemptResults {
             parts.warnings().hidesFailure(thrown);
         }
         keepsOwnFailure = decided.action() == Action.REPORT_COMMIT_TO_RETRIES;
-        if (stepCall != null) {
-            stepCall.recording(decided.result());
-        }
-        return decided;
+        return stepCall == null ? decided : new DecidedEnd(decided.action(), stepCall.recording(decided.result()));
     }
 
     /** Decides, and finishes a blocking call. */
@@ -355,7 +355,7 @@ public final class AttemptResults {
             decision = writes.decide(facts.afterEffect());
         }
         if (steps != null) {
-            boolean stops = effect != null && method.mayHold() || steps.transaction().hasWriteOfStep();
+            boolean stops = effect != null && method.mayHold() || steps.transaction().hasUnmarkedWriteOfStep();
             call.reportStep(0, stops ? StepReport.HAD_OWN_EFFECT : StepReport.HAD_NO_OWN_EFFECT);
         }
         outside.ended(steps == null ? decision.action() == Action.FREE

@@ -148,7 +148,7 @@ public final class MonoAttempt implements AttemptContext, ReactiveAttempt {
             return ended ? late : watchTransaction().flatMap(active -> active ? resolvingDoubts(work) : work)
                     .doOnSuccess(results::returned)
                     .doOnSuccess(value -> Optional.ofNullable(invocation.stepCall()).ifPresent(StepCall::hasWorked));
-        }).doOnError(results::threw).doOnTerminate(running::decrementAndGet)
+        }).onErrorMap(results::threw).doOnTerminate(running::decrementAndGet)
                 .contextWrite(context -> context.put(ReactiveEffects.class, effects));
     }
 
@@ -214,6 +214,7 @@ public final class MonoAttempt implements AttemptContext, ReactiveAttempt {
     private void finishWithResponse(Object value, Response sent, Function<Response, Result> rendered) {
         finish(() -> endOf(value, null, () -> rendered.apply(sent)), () -> {
             if (sent != null && sent.body() != null) {
+                results.delivering(null);
                 answers.inPlaceOf(sent, call.call(), results.isAccepted(call.call().answer(), null))
                         .ifPresent(exchange::respondWith);
             }

@@ -186,7 +186,8 @@ final class OutsideEffects implements AttemptsBeforeEffect.Attempt {
         // The rollback of a global transaction also undoes the call. That of a step may free its request, whose retry
         // then has new step keys.
         boolean isUndone = isBranch || "hooked".equals(method.mode());
-        if (method.effects() == DeclaredEffects.DATABASE && !isUndone) {
+        boolean followsEffect = method.hasSteps() && call.hasStepEffects(); // a refusal would leave it half done
+        if (method.effects() == DeclaredEffects.DATABASE && !isUndone && !followsEffect) {
             String problem = StartupChecks.describe(method.method()) + " has effects = \"database\", but calls "
                     + destination + ", which a rollback does not undo. Move the call into an @IdempotentStep with "
                     + "effects = \"external\", or give this method those effects. If the call changes nothing, send it "

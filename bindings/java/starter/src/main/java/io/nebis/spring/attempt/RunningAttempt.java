@@ -435,8 +435,7 @@ public final class RunningAttempt implements Execution, AttemptContext {
             boolean isReply = value instanceof LateReply || value instanceof ReportedFailure || type == void.class;
             return isReply ? ReturnTypes.empty(type) : results.returned(value);
         } catch (Throwable t) {
-            results.threw(t);
-            throw t;
+            throw results.threw(t);
         } finally {
             leave.run();
         }
@@ -451,6 +450,7 @@ public final class RunningAttempt implements Execution, AttemptContext {
         try (call) {
             call.finish(decide(results.ofValue(returned, afterRendering.apply(sent)).after(transaction)).result());
             if (sent != null && sent.body() != null) {
+                results.delivering(null);
                 parts.answers().inPlaceOf(sent, call, results.isAccepted(call.answer(), null))
                         .ifPresent(exchange::respondWith);
             }

@@ -23,6 +23,8 @@ import io.nebis.spring.watch.effects.DoubtResolver;
 import io.nebis.spring.watch.effects.R2dbcWatcher;
 import io.nebis.spring.web.BodyAdvice;
 import io.nebis.spring.web.ControllerAdapter;
+import io.nebis.spring.web.OpenRequestAdvice;
+import io.nebis.spring.web.OpenRequestFilter;
 import io.nebis.spring.web.ProblemResolver;
 import io.nebis.spring.web.RefusalResolver;
 import io.nebis.spring.web.TaskHeaders;
@@ -64,6 +66,12 @@ public class IdempotentConfiguration {
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
     static OuterAdvisor nebisAdvisor(ProtectedMethods methods) {
         return new OuterAdvisor(methods);
+    }
+
+    @Bean
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    static HarmlessAdvisor nebisHarmlessAdvisor() {
+        return new HarmlessAdvisor();
     }
 
     @Bean
@@ -171,6 +179,16 @@ public class IdempotentConfiguration {
         @Bean
         RefusalResolver nebisRefusalResolver(ApplicationContext context) {
             return new RefusalResolver(context);
+        }
+
+        @Bean
+        OpenRequestFilter nebisOpenRequestFilter() {
+            return new OpenRequestFilter();
+        }
+
+        @Bean
+        OpenRequestAdvice nebisOpenRequestAdvice() {
+            return new OpenRequestAdvice();
         }
 
         @Bean

@@ -49,6 +49,9 @@ final class IdempotentPostProcessor implements SmartInstantiationAwareBeanPostPr
             check(Wrappers.targetClass(bean));
             addInnerAdvice(bean);
         }
+        if (bean instanceof Advised proxy && !proxy.isFrozen()) {
+            HarmlessAdvisor.moveToFront(proxy);
+        }
         return bean;
     }
 
@@ -75,6 +78,7 @@ final class IdempotentPostProcessor implements SmartInstantiationAwareBeanPostPr
                 }
                 methods.noteBean(type, name);
                 methods.registerAtStart(method, type);
+                BackgroundRepeats.logQuietly(bean, beans);
             }
         }
         methods.started(Arrays.stream(beans.getSingletonNames()).map(beans::getSingleton)

@@ -113,6 +113,7 @@ final class MonoCall {
     }
 
     private void claimed(AsyncCall call) {
+        answers.forgetEarlierTry(invocation);
         Answer answer = call.call().answer();
         if (answer == null) {
             MonoScope.outside(new MonoAttempt(claims.parts(), subscription, call)::run);

@@ -10,6 +10,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.aopalliance.intercept.MethodInvocation;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
+import reactor.util.retry.Retry;
 
 /** The call of a step that returns a Mono. */
 final class MonoStep {
@@ -23,7 +24,8 @@ final class MonoStep {
             Mono<Object> result = Mono.defer(() -> {
                 call.starting();
                 return ((Mono<?>) MonoCall.of(step.of(call.caller().method()).claims(), invocation))
-                        .cast(Object.class).contextWrite(ReactiveEffects::forStep);
+                        .cast(Object.class).contextWrite(ReactiveEffects::forStep)
+                        .retryWhen(Retry.indefinitely().filter(failure -> call.beginSecondRun()));
             }).doOnSuccess(value -> call.returned()).doOnError(call::threw);
             return call.isIndependent() ? inParallel(result, call) : onEarlyCancel(result, call::interrupt);
         });

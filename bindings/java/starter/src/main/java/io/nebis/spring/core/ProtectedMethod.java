@@ -32,6 +32,7 @@ import io.nebis.spring.request.VisitorWindows;
 import io.nebis.spring.rpc.EntryPoint;
 import io.nebis.spring.rpc.RpcRequest;
 import io.nebis.spring.steps.Step;
+import io.nebis.spring.steps.StepReplay;
 import io.nebis.spring.steps.StepRequest;
 import io.nebis.spring.support.CurrentAttempt;
 import io.nebis.spring.value.ReturnTypes;
@@ -80,6 +81,8 @@ final class ProtectedMethod implements AdvisedMethod, ProtectedHandler {
         requests = new RequestBuilder(method, visitors, shared);
         if (step == null) {
             CallsOnThis.check(method);
+        } else {
+            operation.declareRefusalTypes(StepReplay.refusalTypes(method).stream().map(Class::getName).toList());
         }
         plan.registered(operation);
 
@@ -93,7 +96,7 @@ final class ProtectedMethod implements AdvisedMethod, ProtectedHandler {
             resolver.serve(method, replayRules);
         }
         if (!method.annotation().onAbandoned().isEmpty()) {
-            operation.onAbandoned(new AbandonedRequests(requests, parts, shared.beans()));
+            operation.onAbandoned(new AbandonedRequests(requests, parts, shared.beans(), shared.callers()));
         }
     }
 
@@ -166,12 +169,16 @@ final class ProtectedMethod implements AdvisedMethod, ProtectedHandler {
             boolean hasResult = false;
             try {
                 NativeCall call = claims.claim(invocation);
+                parts.answers().forgetEarlierTry(invocation);
                 hasResult = call.answer() == null || call.answer().outcome() == Outcome.REPLAYED;
                 Object value = call.answer() == null ? new RunningAttempt(parts, call, invocation, inner).run()
                         : parts.answers().answer(call, invocation, inner == null);
                 parts.secondCalls().returned(invocation, call);
                 return value;
             } catch (IdempotentException refusal) {
+                if (invocation.stepCall() != null && invocation.stepCall().beginSecondRun()) {
+                    continue;
+                }
                 if (hasResult) {
                     listeners.failedInAttempt(invocation, refusal);
                 }

@@ -80,7 +80,7 @@ final class StepMethod implements AdvisedMethod {
             call.threw(failure);
             throw failure;
         } finally {
-            call.caller().calledSteps().transaction().afterStep(name);
+            call.caller().calledSteps().transaction().afterStep();
         }
     }
 
@@ -89,7 +89,8 @@ final class StepMethod implements AdvisedMethod {
         if (!(attempt instanceof StepRequest caller) || !caller.method().hasSteps()) {
             throw misuse("was called outside its request. Call it directly from an @Idempotent method that lists it in "
                     + "steps, on that method's thread or through IdempotentContext.stepExecutor(). The steps of a "
-                    + "Mono return a Mono");
+                    + "Mono return a Mono. For another caller, such as a job, move its body into a plain method that "
+                    + "both call");
         }
         IdempotentMethod request = caller.method();
         if (!request.steps().contains(name)) {

@@ -44,7 +44,8 @@ public final class CallsOnThis {
             throw new IllegalArgumentException(String.join(" and ", entries)
                     + (entries.size() == 1 ? " calls this " : " call this ") + what + " on 'this', so a retry would "
                     + "run it again; move the " + what + " to another bean, or call it through an injected reference, "
-                    + "such as the field @Lazy @Autowired " + method.targetClass().getSimpleName() + " self");
+                    + "such as the field @Lazy @Autowired " + method.targetClass().getSimpleName() + " self. If that "
+                    + "caller needs no protection, move the body into a plain method that both call");
         }
     }
 

@@ -41,7 +41,8 @@ public final class ReachableCalls {
     private static final Pattern CHANGES = Pattern.compile("(post|put|patch|delete).*");
     private static final Set<String> TAKES_METHOD = Set.of("exchange", "execute", "method");
     /** Such a method has its own record or transaction, or makes a bean. */
-    private static final Set<String> BOUNDARIES = Set.of("Idempotent", "IdempotentStep", "GlobalTransactional", "Bean");
+    private static final Set<String> BOUNDARIES =
+            Set.of("Idempotent", "IdempotentStep", "WithoutEffect", "GlobalTransactional", "Bean");
     private static final Map<ConfigurableListableBeanFactory, List<Class<?>>> BEAN_CLASSES =
             Collections.synchronizedMap(new WeakHashMap<>());
 

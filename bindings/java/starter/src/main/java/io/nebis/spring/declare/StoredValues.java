@@ -4,8 +4,10 @@ package io.nebis.spring.declare;
 import io.nebis.engine.NativeOperation;
 import io.nebis.engine.Result;
 import io.nebis.jni.Response;
+import io.nebis.spring.arguments.DeclaredTypes;
 import io.nebis.spring.arguments.FilledFields;
 import io.nebis.spring.json.FieldJson;
+import io.nebis.spring.json.ValueJson;
 import io.nebis.spring.key.Parameters;
 import io.nebis.spring.value.FilledArguments;
 import io.nebis.spring.value.ReturnTypes;
@@ -19,6 +21,7 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
+import org.springframework.core.ResolvableType;
 import org.springframework.util.unit.DataSize;
 
 /** Decides in which form one method's results are stored, and encodes its values. */
@@ -67,6 +70,10 @@ public final class StoredValues {
         }
         codec = new ValueCodec(method, targetClass, shared.valueJson(), maxResponseBytes);
         fields = shared.valueJson().fields();
+        boolean runsAgain = "execute".equals(mode) && "retry".equals(operation.setting("on-unknown"));
+        if (owner.policy().isStepWithEffect() && !runsAgain && !codec.isVoid()) {
+            checkValueOfStep(shared.valueJson());
+        }
         watchesArguments = storesValues && !owner.isStep() && owner.kind() != MethodKind.LISTENER;
         mayRenderView = controller && !HttpValues.isEntity(codec.valueClass())
                 && !owner.hasAnnotation("org.springframework.web.bind.annotation.ResponseBody");
@@ -150,6 +157,20 @@ public final class StoredValues {
             warnOnce("cannot be written as JSON, so duplicates learn only that the request is done", e);
             return Result.doneNotStored();
         }
+    }
+
+    /** A retry would be stopped, and only after the step's effect. */
+    private void checkValueOfStep(ValueJson json) {
+        String remedy = ", so a retry could not continue. If the other system recognizes a repeated providerKey(), "
+                + "set on-unknown=retry. Otherwise ";
+        if (!storesValues) {
+            throw new IllegalArgumentException("the step's value is not stored" + remedy + "raise max-response-bytes");
+        }
+        DeclaredTypes.findUnstorable(ResolvableType.forType(ValueCodec.valueType(method, targetClass)), json)
+                .ifPresent(type -> {
+                    throw new IllegalArgumentException("the step's value has a " + type.getName() + ", which cannot be "
+                            + "stored" + remedy + "return an id, or a record with the fields that the request needs");
+                });
     }
 
     private static int bytes(NativeOperation operation, String key) {

@@ -13,6 +13,7 @@ import io.nebis.spring.watch.effects.DeclaredEffects;
 import io.nebis.spring.web.ControllerExchange;
 import io.nebis.spring.web.HttpValues;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
@@ -37,6 +38,8 @@ public final class SuccessRule {
     private final FailureExpression expression;
     /** Why the general expression does not apply, or null. */
     private final String misfit;
+    /** The method's and the general expression, for values of any type. */
+    private final List<FailureExpression> ofCallers;
     private final boolean looksLikeEnvelope;
     /** For a step without its own expression: a likely one, if its values can report a failure. */
     private final String envelopeExpression;
@@ -66,6 +69,10 @@ public final class SuccessRule {
                     + misfit + ". Correct it, or write \"none\" if the method never returns a failure");
         }
         expression = misfit == null ? parsed : null;
+        ofCallers = Stream.of(policy.requested(FailureExpression.SETTING), policy.inGeneral(FailureExpression.SETTING))
+                .filter(one -> one != null && READS_MEMBER.matcher(one).find() && !method.isStep()).distinct()
+                .map(one -> new FailureExpression(one, one.equals(text) ? type : ResolvableType.forClass(Object.class),
+                        policy.name(), ExpressionContext.of(beans))).toList();
         String example = text != null && parsed == null && !isOwn ? FailureExpression.example(type) : "";
         looksLikeEnvelope = example.contains("#result.");
         envelopeExpression = policy.isStepWithEffect() && !isOwn ? envelopeExpression(policy, beans) : null;
@@ -111,6 +118,11 @@ public final class SuccessRule {
     /** Judges a value before it is rendered. Only its response can still make it a failure. */
     public boolean maySucceed(Object value, MethodInvocation call, ControllerExchange exchange) {
         return applies && !isFailure(value, call, exchange);
+    }
+
+    /** Judges what a caller of the method answers its client. A value that no expression can read is no failure. */
+    public boolean isFailureOfCaller(Object value) {
+        return ofCallers.stream().anyMatch(one -> one.canJudge(value) && one.isFailure(value, false));
     }
 
     /** Throws for a step's value that may be a success or a failure, so that its effect may or may not stand. */

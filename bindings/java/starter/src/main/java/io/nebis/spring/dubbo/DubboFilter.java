@@ -4,6 +4,7 @@ package io.nebis.spring.dubbo;
 import io.nebis.engine.NativeRules;
 import io.nebis.spring.IdempotentException;
 import io.nebis.spring.rpc.RpcRequest;
+import io.nebis.spring.web.OpenRequest;
 import java.lang.reflect.Method;
 import java.util.List;
 import java.util.Optional;
@@ -44,9 +45,23 @@ public final class DubboFilter implements Filter {
                 request.responseHeaders().forEach(response::setAttachment);
                 Optional.ofNullable(request.keyDigest())
                         .ifPresent(digest -> response.setAttachment(ReusedKeys.KEY_DIGEST, digest));
+                withholdRefusal(response, OpenRequest.of(request));
                 explainRefusal(response, call);
             }
         });
+    }
+
+    /** Dubbo has no statuses, so any exception of the application says that the call has failed. */
+    private static void withholdRefusal(Result response, OpenRequest open) {
+        if (open == null || response.getException() == open.answer()) {
+            return;
+        }
+        open.judge(response.getValue());
+        if (open.withholds(response.hasException() ? 500 : 200)) {
+            open.logReplaced(response.getException());
+            response.setValue(null);
+            response.setException(open.answer());
+        }
     }
 
     private static void explainRefusal(Result response, DubboCall call) {

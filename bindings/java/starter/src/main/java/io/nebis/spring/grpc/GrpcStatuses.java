@@ -29,7 +29,7 @@ public final class GrpcStatuses {
     private static final int MAX_STORED_TRAILER_BYTES = 8192;
     /** The HTTP status of each gRPC code, which the record shows to operators. */
     private static final int[] HTTP_STATUSES =
-            {500, 499, 500, 400, 504, 404, 409, 403, 429, 400, 409, 400, 501, 500, 503, 500, 401};
+            {200, 499, 500, 400, 504, 404, 409, 403, 429, 400, 409, 400, 501, 500, 503, 500, 401};
 
     private GrpcStatuses() { }
 
@@ -48,7 +48,7 @@ public final class GrpcStatuses {
                 }
             }
         }
-        return new Response(HTTP_STATUSES[status.getCode().value()], headers,
+        return new Response(httpStatusOf(status.isOk() ? Status.UNKNOWN : status), headers,
                 Objects.toString(status.getDescription(), "").getBytes(StandardCharsets.UTF_8));
     }
 
@@ -66,6 +66,10 @@ public final class GrpcStatuses {
         Status status = Status.fromCodeValue(Integer.parseInt(stored.header(CODE)))
                 .withDescription(stored.body().length == 0 ? null : stored.text());
         return type == StatusException.class ? status.asException(trailers) : status.asRuntimeException(trailers);
+    }
+
+    static int httpStatusOf(Status status) {
+        return HTTP_STATUSES[status.getCode().value()];
     }
 
     static boolean isStatus(Throwable failure) {

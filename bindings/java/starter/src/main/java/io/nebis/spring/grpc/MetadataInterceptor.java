@@ -17,8 +17,10 @@ import io.nebis.spring.IdempotentException;
 import io.nebis.spring.rpc.EntryPoint;
 import io.nebis.spring.rpc.RpcCall;
 import io.nebis.spring.rpc.RpcRequest;
+import io.nebis.spring.web.OpenRequest;
 import java.lang.reflect.Method;
 import java.util.List;
+import java.util.Optional;
 import org.springframework.core.Ordered;
 
 /** Shows a call's metadata to protected methods, and answers for those that a service's own code calls. */
@@ -39,7 +41,7 @@ final class MetadataInterceptor implements ServerInterceptor, Ordered {
                 .flatMap(name -> GrpcStatuses.valuesOf(metadata, name).stream().map(value -> new Header(name, value)))
                 .toList();
         RpcRequest request = new RpcRequest(new GrpcCall(headers, call.getMethodDescriptor(), Context.current()));
-        ServerCall<Q, A> answering = new AnsweringCall<>(call, request);
+        AnsweringCall<Q, A> answering = new AnsweringCall<>(call, request);
         return new ForwardingServerCallListener.SimpleForwardingServerCallListener<>(
                 Contexts.interceptCall(Context.current().withValue(REQUEST, request), answering, metadata, next)) {
             @Override
@@ -60,6 +62,11 @@ final class MetadataInterceptor implements ServerInterceptor, Ordered {
                     });
                 } catch (IdempotentException refusal) {
                     answering.close(Status.fromThrowable(refusal), new Metadata());
+                } catch (RuntimeException failure) {
+                    if (!answering.isWithheld(Status.fromThrowable(failure))) {
+                        throw failure;
+                    }
+                    answering.close(Status.fromThrowable(failure).withCause(failure), new Metadata());
                 }
             }
         };
@@ -91,9 +98,28 @@ final class MetadataInterceptor implements ServerInterceptor, Ordered {
             this.request = request;
         }
 
+        boolean isWithheld(Status status) {
+            OpenRequest open = OpenRequest.of(request);
+            return open != null && open.withholds(GrpcStatuses.httpStatusOf(status));
+        }
+
+        @Override
+        public void sendMessage(A message) {
+            Optional.ofNullable(OpenRequest.of(request)).ifPresent(open -> open.judge(message));
+            if (!isWithheld(Status.OK)) {
+                super.sendMessage(message);
+            }
+        }
+
         @Override
         public void close(Status status, Metadata trailers) {
-            if (status.getCode() == Status.Code.UNKNOWN && status.getCause() instanceof IdempotentException refusal) {
+            IdempotentException refusal = status.getCode() == Status.Code.UNKNOWN
+                    && status.getCause() instanceof IdempotentException own ? own : null;
+            if (isWithheld(status)) {
+                OpenRequest.of(request).logReplaced(status.getCause());
+                refusal = OpenRequest.of(request).answer();
+            }
+            if (refusal != null) {
                 StatusRuntimeException answer = GrpcStatuses.of(refusal, true);
                 super.close(answer.getStatus(), answer.getTrailers());
                 return;

@@ -11,7 +11,7 @@ import org.slf4j.LoggerFactory;
 import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/** Lets an attempt's steps run only while its transaction can still keep their values, and lets them write no row. */
+/** Lets an attempt's steps run only while its transaction can still keep their values, and notes which ones write. */
 final class StepGuard implements StepTransaction {
     private static final Logger LOG = LoggerFactory.getLogger(StepGuard.class);
 
@@ -23,7 +23,8 @@ final class StepGuard implements StepTransaction {
     private final Effects effects;
     /** Null while no step may start. */
     private volatile Open open;
-    private volatile IdempotentException writeOfStep;
+    private volatile boolean hasUnmarkedWrite;
+    private volatile RuntimeException failedFlush;
 
     StepGuard(Execution execution, StepsPlan plan) {
         this.execution = execution;
@@ -46,58 +47,66 @@ final class StepGuard implements StepTransaction {
             throw logged("has called the step '" + step + "' after its transaction, so the step has not run. Call it "
                     + "in the method, or before the commit.");
         }
-        checkNoWriteOfStep();
         flush(current);
         // Asking a lazy connection before its first statement would choose its database.
         boolean isRouted = plan.routes() && (!plan.connectsLazily() || effects.hasOpenWrites());
         if (isRouted && current.connection() == connection()) {
-            checkDatabase();
+            isInOwnDatabase();
         }
     }
 
-    /** Once the step has its record, a retry would commit without the row. So a crash must find the request stopped. */
     @Override
-    public void beforeRecord(String step) {
-        if (writeOfStep != null || !effects.hasOpenWritesOfStep()) {
-            return;
+    public boolean beforeRecord(boolean canSaySo) {
+        Open current = open;
+        if (current == null) {
+            return false;
         }
-        writeOfStep = logged("has failed, because its step '" + step + "' has written in its transaction. A retry "
-                + "replays the step, and would lose that row. Return the value from the step, and write it in the "
-                + "method. Then accept the stopped request (see docs/operate/troubleshoot.md).");
+        try {
+            flush(current);
+        } catch (RuntimeException failure) {
+            failedFlush = failure; // the step has had its effect, so its result is still recorded
+        }
+        if (failedFlush == null && !effects.hasOpenWritesOfStep()) {
+            return false;
+        }
+        // A further transaction may commit alone, and a second run would then write the row twice.
+        if (canSaySo && current.connection() == connection()) {
+            return true;
+        }
+        hasUnmarkedWrite = true;
         try {
             execution.call().markOwnEffect();
         } catch (NativeException unavailable) {
-            writeOfStep.addSuppressed(unavailable); // the request's end reports it again
+            LOG.debug("The request's end reports the write of its step again", unavailable);
+        }
+        return false;
+    }
+
+    @Override
+    public void afterStep() {
+        RuntimeException failure = failedFlush;
+        if (failure != null) {
+            failedFlush = null;
+            throw failure;
         }
     }
 
     @Override
-    public void afterStep(String step) {
-        Open current = open;
-        if (current != null) {
-            flush(current);
-            beforeRecord(step);
-        }
-        checkNoWriteOfStep();
+    public boolean hasUnmarkedWriteOfStep() {
+        return hasUnmarkedWrite;
     }
 
-    @Override
-    public boolean hasWriteOfStep() {
-        return writeOfStep != null;
-    }
-
-    /** The method may have caught the exception. */
-    void checkNoWriteOfStep() {
-        if (writeOfStep != null) {
-            throw writeOfStep;
+    /** Throws in place of returning false, unless a step may have had an effect whose rows must still commit. */
+    boolean isInOwnDatabase() {
+        if (plan.database().isInCurrentTransaction()) {
+            return true;
         }
-    }
-
-    void checkDatabase() {
-        if (!plan.database().isInCurrentTransaction()) {
-            throw misconfigured("has steps, but its transaction was routed to another database than that of its "
-                    + "records. Move @Transactional to the steps, and remove its effects.");
+        IdempotentException routed = logged("has steps, but its transaction was routed to another database than that "
+                + "of its records. Move @Transactional to the steps, and remove its effects.");
+        if (!execution.call().hasStepEffects()) {
+            throw routed;
         }
+        return false;
     }
 
     IdempotentException misconfigured(String problem) {

@@ -4,6 +4,7 @@ package io.nebis.spring.jdbc;
 import io.nebis.engine.Ending;
 import io.nebis.engine.Result;
 import io.nebis.engine.Statement;
+import io.nebis.engine.StepReport;
 import io.nebis.engine.foreign.NativeException;
 import io.nebis.jni.Certainty;
 import io.nebis.spring.NotExecutedException;
@@ -93,7 +94,9 @@ final class StepsAttempt {
     }
 
     private void prepareRepeat() {
-        steps.checkNoWriteOfStep();
+        if (steps.hasUnmarkedWriteOfStep()) {
+            throw steps.misconfigured("cannot be retried within this call, because a replay would lack a step's row.");
+        }
         if (run.ending() == Ending.UNDECIDED) {
             throw own.mayHaveCommitted();
         }
@@ -179,12 +182,11 @@ final class StepsAttempt {
                         false)) {
                     status.setRollbackOnly();
                 }
-                steps.checkNoWriteOfStep();
                 return value;
             } catch (Throwable failure) {
                 thrown = failure;
                 // Spring would commit after a checked exception, even if it stands for a step's lost reply.
-                if (transaction.attribute().rollbackOn(failure) || steps.hasWriteOfStep()
+                if (transaction.attribute().rollbackOn(failure)
                         || !execution.mayCommitAfter(failure, !transaction.mayRollBack(status, failure))) {
                     status.setRollbackOnly();
                 }
@@ -213,7 +215,6 @@ final class StepsAttempt {
         @Override
         public void beforeCommit(boolean readOnly) {
             steps.close();
-            steps.checkNoWriteOfStep();
             if (status.isRollbackOnly()) {
                 throw new UnexpectedRollbackException(
                         own.describe("was marked for a rollback by one of its callbacks"));
@@ -221,15 +222,15 @@ final class StepsAttempt {
             // JPA assigns ids and versions when it flushes, and they belong in the stored response.
             status.flush();
             DeferredWrites.flush();
-            if (needsRecord()) {
-                steps.checkDatabase();
+            boolean needsRecord = needsRecord();
+            if (needsRecord && steps.isInOwnDatabase()) {
                 if (execution.tasks().exist()) {
                     execution.tasks().pause(); // a locked record can get no mark
                 }
                 writeRecord(decide(thrown != null ? execution.committedFailure(thrown)
                         : execution.returned(value).with(Circumstance.COMMITS_WITH_RECORD, true)));
-            } else if (value instanceof LateReply) {
-                execution.call().markOwnEffect(); // its work goes on outside the transaction
+            } else if (needsRecord || value instanceof LateReply) {
+                execution.call().markOwnEffect(); // its record cannot commit with its work
             }
             restoreGuard = effects.liftGuard();
         }
@@ -255,11 +256,21 @@ final class StepsAttempt {
             return effects.writes() != Writes.NONE;
         }
 
+        private void reportIfWithoutRows() {
+            effects.resolveDoubts();
+            if (effects.writes() == Writes.NONE && !effects.hasOpenWrites()) {
+                execution.call().reportStep(0, StepReport.COMMITS_NO_ROWS);
+            }
+        }
+
         private void writeRecord(Result result) {
             try {
                 if (result.certainty() != Certainty.DONE) {
                     throw new NotExecutedException(
                             own.describe("was rolled back, because its result asks for a retry"));
+                }
+                if (thrown != null || !execution.maySucceed(value)) {
+                    reportIfWithoutRows();
                 }
                 Statement statement = execution.call().prepare(result);
                 isFencedOff = statement != null && !database.finish(statement);

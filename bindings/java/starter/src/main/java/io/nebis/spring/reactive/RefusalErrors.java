@@ -3,8 +3,9 @@ package io.nebis.spring.reactive;
 
 import io.nebis.jni.Response;
 import io.nebis.spring.IdempotentException;
+import io.nebis.spring.support.Causes;
 import io.nebis.spring.web.ExceptionHandlers;
-import io.nebis.spring.web.UnfinishedRequest;
+import io.nebis.spring.web.OpenRequest;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -16,7 +17,6 @@ import org.springframework.http.server.reactive.ServerHttpResponse;
 import org.springframework.util.function.SingletonSupplier;
 import org.springframework.web.method.ControllerAdviceBean;
 import org.springframework.web.method.annotation.ExceptionHandlerMethodResolver;
-import reactor.core.publisher.Mono;
 
 /** Keeps a catch-all exception handler from reporting a refusal as a fault of the server. */
 final class RefusalErrors {
@@ -33,27 +33,26 @@ final class RefusalErrors {
     /** A handler that names a Nebis exception finds the status and Retry-After already set. */
     Interception intercept(WebFluxRequest request, Class<?> controller, Throwable failure) {
         IdempotentException refusal = request.protectedRefusal();
+        OpenRequest open = OpenRequest.of(request);
         ServerHttpResponse response = request.exchange().getResponse();
-        if (refusal == null || response.isCommitted()) {
-            return new Interception(null, failure);
-        }
-        boolean handled = hasOwnHandler(controller, UnfinishedRequest.forHandlers(failure));
-        if (!UnfinishedRequest.decidesStatus(refusal, failure, handled)) {
-            return new Interception(null, failure);
-        }
-        Response problem = refusal.getHttpResponse();
-        HttpStatusCode status = HttpStatusCode.valueOf(problem.status());
         Throwable forHandlers = failure;
-        if (!handled || UnfinishedRequest.overridesHandlers(refusal)) {
-            UnfinishedRequest.logHiddenFailure(refusal);
-            forHandlers = UnfinishedRequest.substituteFor(refusal);
-            if (forHandlers == null || !hasOwnHandler(controller, forHandlers)) {
-                return new Interception(problem, failure);
+        if (refusal == null || Causes.of(failure).noneMatch(refusal::equals)) {
+            if (open == null || !open.isCauseOf(failure) || !(failure instanceof IdempotentException)
+                    && (hasOwnHandler(controller, failure) || ExceptionHandlers.hasOwnStatus(failure))) {
+                return new Interception(null, failure);
             }
-            // The handler's own status could tell the client that an open request has ended.
-            response.beforeCommit(() -> Mono.fromRunnable(() -> response.setStatusCode(status)));
+            refusal = open.takeOver();
+            forHandlers = refusal;
         }
-        response.setStatusCode(status);
+        if (response.isCommitted()) {
+            return new Interception(null, failure);
+        }
+        Optional.ofNullable(open).ifPresent(OpenRequest::keepBody);
+        Response problem = refusal.getHttpResponse();
+        if (!hasOwnHandler(controller, ExceptionHandlers.withoutHiddenCause(forHandlers))) {
+            return new Interception(problem, failure);
+        }
+        response.setStatusCode(HttpStatusCode.valueOf(problem.status()));
         Optional.ofNullable(problem.header("Retry-After")).ifPresent(time -> request.setHeader("Retry-After", time));
         return new Interception(null, forHandlers);
     }

@@ -3,6 +3,8 @@ package io.nebis.spring.reactive;
 
 import io.nebis.jni.Response;
 import io.nebis.spring.IdempotentException;
+import io.nebis.spring.web.HttpValues;
+import io.nebis.spring.web.OpenRequest;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.springframework.core.Ordered;
@@ -30,7 +32,12 @@ public final class RequestFilter implements WebFilter, Ordered {
         return Mono.defer(() -> {
             WebFluxRequest request = new WebFluxRequest(exchange);
             exchange.getAttributes().put(WebFluxRequest.ATTRIBUTE, request);
-            return request.run(chain.filter(exchange));
+            GuardedResponse guarded = new GuardedResponse(exchange.getResponse(), () -> OpenRequest.of(request));
+            return request.run(chain.filter(exchange.mutate().response(guarded).build()))
+                    .then(Mono.defer(() -> guarded.mayWrite() ? Mono.empty()
+                            : answer(request, guarded, exchange, null)))
+                    .onErrorResume(failure -> isWithheld(OpenRequest.of(request), failure) && !guarded.isCommitted(),
+                            failure -> answer(request, guarded, exchange, failure));
         }).onErrorResume(IdempotentException.class, failure -> {
             Response problem = failure.getHttpResponse();
             if (problem == null || exchange.getResponse().isCommitted()) {
@@ -42,5 +49,18 @@ public final class RequestFilter implements WebFilter, Ordered {
             return Messages.send(exchange, problem);
         }).then(Mono.defer(() ->
                 exchange.getAttributes().get(ERROR_PAGE) instanceof Exception page ? Mono.error(page) : Mono.empty()));
+    }
+
+    private static boolean isWithheld(OpenRequest open, Throwable failure) {
+        int status = HttpValues.statusOf(failure);
+        return open != null && (status == 0 || open.withholds(status));
+    }
+
+    private static Mono<Void> answer(WebFluxRequest request, GuardedResponse guarded, ServerWebExchange exchange,
+            Throwable escaped) {
+        OpenRequest open = OpenRequest.of(request);
+        open.logReplaced(escaped);
+        guarded.discard();
+        return Messages.send(exchange, open.problem());
     }
 }

@@ -7,12 +7,14 @@ import io.nebis.spring.support.SuspendFunctions;
 import io.nebis.spring.web.BodyUse;
 import io.nebis.spring.web.Handlers;
 import io.nebis.spring.web.HttpValues;
+import io.nebis.spring.web.OpenRequest;
 import io.nebis.spring.web.ProtectedHandler;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.springframework.aop.support.AopUtils;
@@ -159,14 +161,26 @@ public final class WebFluxAdapter implements HandlerAdapter, Ordered {
 
     private HandlerResult guard(HandlerResult result, WebFluxRequest request, HandlerMethod method) {
         DispatchExceptionHandler application = result.getExceptionHandler();
-        return result.setExceptionHandler((exchange, failure) -> {
+        return judged(result, request).setExceptionHandler((exchange, failure) -> {
             RefusalErrors.Interception found = refusals.intercept(request, method.getBeanType(), failure);
             if (found.problem() != null) {
                 return Messages.send(exchange, found.problem()).then(Mono.empty());
             }
             return application == null ? Mono.error(found.failure())
-                    : application.handleError(exchange, found.failure());
+                    : application.handleError(exchange, found.failure()).map(handled -> judged(handled, request));
         });
+    }
+
+    /** Shows the value of a controller or a handler to the request, if that is open by then. */
+    private static HandlerResult judged(HandlerResult result, WebFluxRequest request) {
+        Consumer<Object> judge =
+                value -> Optional.ofNullable(OpenRequest.of(request)).ifPresent(open -> open.judge(value));
+        if (!(result.getReturnValue() instanceof Mono<?> later)) {
+            judge.accept(result.getReturnValue());
+            return result;
+        }
+        return new HandlerResult(result.getHandler(), later.doOnNext(judge), result.getReturnTypeSource(),
+                result.getBindingContext());
     }
 
     /** A method with a plain value cannot see the Reactor context, so this advice puts the caller on its thread. */

@@ -10,6 +10,7 @@ import io.nebis.spring.AbandonedRequest;
 import io.nebis.spring.StepState;
 import io.nebis.spring.attempt.AttemptParts;
 import io.nebis.spring.caller.Caller;
+import io.nebis.spring.caller.Callers;
 import io.nebis.spring.caller.RecordedCaller;
 import io.nebis.spring.caller.SavedLogin;
 import io.nebis.spring.declare.IdempotentMethod;
@@ -20,7 +21,7 @@ import io.nebis.spring.support.Wrappers;
 import io.nebis.spring.value.ExceptionCodec;
 import io.nebis.spring.value.ReturnTypes;
 import io.nebis.spring.value.ValueCodec;
-import io.nebis.spring.web.UnfinishedRequest;
+import io.nebis.spring.web.OpenRequest;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Arrays;
@@ -40,9 +41,11 @@ public final class AbandonedRequests extends NativeAbandonedCallback {
     private final RegisteredMethods methods;
     private final ContextReadiness readiness;
     private final String beanName;
+    private final boolean isBuiltIn;
     private final SavedArguments saved;
 
-    public AbandonedRequests(RequestBuilder requests, AttemptParts parts, ConfigurableBeanFactory beans) {
+    public AbandonedRequests(RequestBuilder requests, AttemptParts parts, ConfigurableBeanFactory beans,
+            Callers callers) {
         this.requests = requests;
         this.parts = parts;
         this.beans = beans;
@@ -51,9 +54,9 @@ public final class AbandonedRequests extends NativeAbandonedCallback {
         methods = beans.getBean(RegisteredMethods.class);
         readiness = beans.getBean(ContextReadiness.class);
         beanName = beans.resolveEmbeddedValue(method.annotation().onAbandoned());
-        if (!beans.containsBean(beanName) || !beans.isTypeMatch(beanName, AbandonedCallback.class)) {
-            throw new IllegalArgumentException("onAbandoned names '" + beanName + "', but there is no "
-                    + "AbandonedCallback bean of that name");
+        isBuiltIn = !beans.containsBean(beanName) || !beans.isTypeMatch(beanName, AbandonedCallback.class);
+        if (isBuiltIn) {
+            Resume.check(beanName, method, callers);
         }
         // Each question that finds the application starting would delay the next one.
         readiness.watch(running -> method.operation().pauseAbandoned(!running));
@@ -77,7 +80,7 @@ public final class AbandonedRequests extends NativeAbandonedCallback {
     }
 
     private void askAsCaller(Abandoned stored, NativeCall call) {
-        AbandonedCallback callback = beans.getBean(beanName, AbandonedCallback.class);
+        AbandonedCallback callback = isBuiltIn ? new Resume() : beans.getBean(beanName, AbandonedCallback.class);
         Caller caller = loginOf(stored).caller();
         SavedArguments.Restored restored = saved.read(stored.savedArguments(), caller.principal());
         String obstacle = obstacleToResuming(stored, restored, callback);
@@ -103,7 +106,7 @@ public final class AbandonedRequests extends NativeAbandonedCallback {
         // The callback may have changed its copy of the arguments.
         Object[] arguments = saved.read(stored.savedArguments(), loginOf(stored).caller().principal()).arguments();
         Throwable failure = ResumedAttempt.run(requests, parts, call, methods.proxyOf(method).orElseThrow(), arguments);
-        if (UnfinishedRequest.isOpen(call.answer())) {
+        if (OpenRequest.isLeftOpen(call.answer().problem())) {
             warn("has resumed a request, which did not finish", failure);
         }
     }
@@ -118,10 +121,10 @@ public final class AbandonedRequests extends NativeAbandonedCallback {
         }
         SavedLogin login = loginOf(stored);
         if (login.caller().tenant() != null && !setsUpCaller(callback)) {
-            return "it has a tenant; override runAsCaller() to set that up";
+            return "it has a tenant; " + Resume.OWN_BEAN;
         }
         if (!login.isPlain() && !setsUpCaller(callback)) {
-            return "its login is more than a name; override runAsCaller() to set that up";
+            return "its login is more than a name; " + Resume.OWN_BEAN;
         }
         if (!ReturnTypes.isStorable(ValueCodec.storedClass(method.method(), method.targetClass()))) {
             return "the method's value can be stored only during an HTTP request";

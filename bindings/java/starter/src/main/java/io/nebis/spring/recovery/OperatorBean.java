@@ -78,8 +78,8 @@ public record OperatorBean(RegisteredMethods methods, BeanFactory beans) impleme
     }
 
     private static List<Entry> matches(Page page, String bizType, String key) {
-        return page.entries().stream().filter(entry -> entry.bizType().equals(bizType) && key.equals(entry.key()))
-                .toList();
+        return page.entries().stream().filter(entry -> entry.bizType().equals(bizType))
+                .filter(entry -> key.equals(entry.key()) || key.equals(entry.requestKey())).toList();
     }
 
     /** Leaves out the records of other services that share the store, about which this application knows nothing. */
@@ -144,7 +144,8 @@ public record OperatorBean(RegisteredMethods methods, BeanFactory beans) impleme
                 text(record, "key"), text(record, "caller"), text(record, "tenant"), Map.copyOf(fields),
                 Instant.parse(text(record, "created")),
                 record.get("cause") instanceof Map<?, ?> cause ? text(cause, "summary") : null,
-                text(record, "provider_key"), Boolean.TRUE.equals(record.get("rows_missing")));
+                text(record, "provider_key"), Boolean.TRUE.equals(record.get("rows_missing")),
+                record.get("parent") instanceof Map<?, ?> parent ? text(parent, "key") : null);
     }
 
     private static State stateOf(Map<?, ?> record) {

@@ -120,8 +120,7 @@ final class ResumedAttempt extends BackgroundAttempt implements AttemptContext {
             Object value = onThisThread(method::proceed);
             return returnsMono ? Monos.watch(value, results) : value;
         } catch (Throwable failure) {
-            results.threw(failure);
-            throw failure;
+            throw results.threw(failure);
         } finally {
             if (effects != null) {
                 effects.stop();
@@ -145,7 +144,7 @@ final class ResumedAttempt extends BackgroundAttempt implements AttemptContext {
     /** Is loaded only if the application has Reactor. */
     private static final class Monos {
         static Object watch(Object mono, AttemptResults results) {
-            return AuthorizedMonoAdvice.asMono(() -> mono).doFirst(results::starting).doOnError(results::threw);
+            return AuthorizedMonoAdvice.asMono(() -> mono).doFirst(results::starting).onErrorMap(results::threw);
         }
 
         static CompletableFuture<Object> subscribe(Object mono, IdempotentContext attempt) {

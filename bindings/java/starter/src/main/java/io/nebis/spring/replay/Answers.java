@@ -17,6 +17,7 @@ import io.nebis.spring.listener.delivery.ListenerResults;
 import io.nebis.spring.listener.delivery.SkippedListener;
 import io.nebis.spring.request.Invocation;
 import io.nebis.spring.request.Problems;
+import io.nebis.spring.request.RequestBuilder;
 import io.nebis.spring.request.SecondCalls;
 import io.nebis.spring.steps.StepCall;
 import io.nebis.spring.steps.StepReplay;
@@ -25,7 +26,7 @@ import io.nebis.spring.value.ReturnTypes;
 import io.nebis.spring.value.ValueCodec;
 import io.nebis.spring.web.ControllerExchange;
 import io.nebis.spring.web.InboundRequest;
-import io.nebis.spring.web.UnfinishedRequest;
+import io.nebis.spring.web.OpenRequest;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -171,30 +172,54 @@ public final class Answers {
 
     /** Is called for each exception that leaves the method. */
     public void protectStatus(Throwable failure, Invocation invocation) {
-        boolean isOpen = invocation.unfinished() != null || failure instanceof IdempotentException own
-                && own.getHttpResponse() != null && own.getHttpResponse().header(UnfinishedRequest.HEADER) != null;
-        if (isOpen && kind == MethodKind.CONTROLLER) {
-            invocation.request().setHeader(UnfinishedRequest.HEADER, "true"); // also for the application's handlers
+        if (!(failure instanceof IdempotentException refusal) || refusal.getHttpResponse() == null) {
+            return;
         }
-        if (invocation.unfinished() != null) {
-            invocation.request().protectStatus(invocation.unfinished());
-        } else if (failure instanceof IdempotentException refusal && refusal.getHttpResponse() != null) {
-            invocation.request().protectStatus(refusal);
+        OpenRequest open = OpenRequest.of(invocation.request());
+        if (open != null && open.isCauseOf(refusal)) {
+            return; // it has come from a step, which knows less than its request
+        }
+        invocation.request().protectStatus(refusal);
+        if (OpenRequest.mayBeOpen(refusal.getProblem())) {
+            noteOpen(refusal, null, invocation);
         }
     }
 
-    /** Is called when the exception of a method that is no step has been recorded and goes to its caller. */
-    public void noteOwnFailure(Throwable failure, NativeCall call, Invocation invocation) {
+    /** Is called when the exception of a method that is no step, or with null its value, goes to its caller. */
+    public void noteOwnResult(Throwable failure, NativeCall call, Invocation invocation) {
         // After a commit, the call's response is the stored value, which is not meant for a client.
         if (failure instanceof IdempotentException own && call.httpResponse().status() >= 400) {
             own.initHttpResponse(call.httpResponse());
         }
-        if (method.hasSteps() && UnfinishedRequest.isOpen(call.answer())) {
-            boolean mayStillSucceed = !method.annotation().onAbandoned().isEmpty()
-                    || !"unfinished".equals(call.answer().problem());
-            invocation.leftUnfinished(
-                    new UnfinishedRequest(call.answer(), call.httpResponse(), failure, mayStillSucceed));
+        Answer answer = call.answer();
+        if (OpenRequest.isLeftOpen(answer.problem())) {
+            noteOpen(new IdempotentException(answer.problem(), answer.message(), answer.retryAfterMillis(),
+                    call.httpResponse(), null), failure, invocation);
         }
+    }
+
+    /** A call has begun, which ends what an earlier try of it within the same request has noted. */
+    public void forgetEarlierTry(Invocation invocation) {
+        if (!invocation.isNested() && OpenRequest.of(invocation.request()) != null) {
+            OpenRequest.forget(invocation.request(), identityOf(invocation));
+        }
+    }
+
+    /** The outermost protected method decides what becomes of the calls within it. */
+    private void noteOpen(IdempotentException answer, Throwable failure, Invocation invocation) {
+        if (invocation.isNested() || !invocation.isBuilt()) {
+            return;
+        }
+        new OpenRequest(answer, failure, method.successRule()::isFailureOfCaller)
+                .noteIn(invocation.request(), identityOf(invocation));
+        if (answer.getHttpResponse().header(OpenRequest.HEADER) != null) {
+            invocation.request().setHeader(OpenRequest.HEADER, "true"); // also for the application's handlers
+        }
+    }
+
+    private Object identityOf(Invocation invocation) {
+        RequestBuilder.Built built = invocation.built();
+        return List.of(method.name(), built.request().identity(built.keyIsContent()));
     }
 
     /** Returns or throws a copy of a replay's result, for the aspects that run before it is delivered. */

@@ -19,7 +19,6 @@ import io.nebis.spring.value.FilledArguments;
 import io.nebis.spring.web.ControllerExchange;
 import io.nebis.spring.web.CurrentRequest;
 import io.nebis.spring.web.InboundRequest;
-import io.nebis.spring.web.UnfinishedRequest;
 import java.lang.reflect.Method;
 import java.util.function.Function;
 import org.aopalliance.intercept.MethodInvocation;
@@ -49,7 +48,6 @@ public final class Invocation implements IdempotentInvocation {
     private StepCall stepCall;
     private boolean isResumed;
     private MessageWait messageWait;
-    private volatile UnfinishedRequest unfinished;
     private volatile IdempotentException refusal;
 
     public Invocation(RequestBuilder requests, MethodInvocation target, InboundRequest request,
@@ -101,15 +99,6 @@ public final class Invocation implements IdempotentInvocation {
     /** Returns null unless the method is a step. */
     public StepCall stepCall() {
         return stepCall;
-    }
-
-    /** Returns null unless the method's exception has left a request with steps open. */
-    public UnfinishedRequest unfinished() {
-        return unfinished;
-    }
-
-    public void leftUnfinished(UnfinishedRequest answer) {
-        unfinished = answer;
     }
 
     /** Returns what the attempt throws in place of running the method, or null. */

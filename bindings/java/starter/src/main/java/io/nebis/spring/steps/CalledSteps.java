@@ -14,6 +14,8 @@ public final class CalledSteps {
     private record Failure(int stepId, boolean refusal) { }
 
     private final Map<Throwable, Failure> failures = Collections.synchronizedMap(new IdentityHashMap<>(2));
+    /** The refusals that an operator has decided, and what the request's caller gets for each. */
+    private final Map<Throwable, Throwable> settled = Collections.synchronizedMap(new IdentityHashMap<>(0));
     private final ParallelSteps parallel = new ParallelSteps();
     private volatile boolean replayed;
     private volatile StepTransaction transaction = StepTransaction.NONE;
@@ -29,6 +31,21 @@ public final class CalledSteps {
     /** A {@code refusal} ends the request too, unless that catches it. */
     public void failed(Throwable failure, int stepId, boolean refusal) {
         failures.put(failure, new Failure(stepId, refusal));
+    }
+
+    void settled(Throwable refusal, Throwable forCaller) {
+        failures.put(forCaller, failures.get(refusal));
+        settled.put(refusal, forCaller);
+    }
+
+    /** Returns whether an operator has decided this refusal. */
+    public boolean isSettled(Throwable failure) {
+        return settled.containsKey(failure);
+    }
+
+    /** Returns what the request's caller gets for an exception that its method lets out. */
+    public Throwable forCaller(Throwable failure) {
+        return settled.getOrDefault(failure, failure);
     }
 
     public boolean threw(Throwable failure) {

@@ -33,11 +33,6 @@ public final class Step {
         return arguments;
     }
 
-    /** The name of a step's operation begins with that of its request. */
-    String name(IdempotentMethod method) {
-        return method.name().substring(method.name().lastIndexOf('.') + 1);
-    }
-
     private boolean isLookup() {
         return "lookup".equals(annotation.kind());
     }

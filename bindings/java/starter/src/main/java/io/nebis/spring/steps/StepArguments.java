@@ -15,6 +15,7 @@ import io.nebis.spring.json.FieldJson;
 import io.nebis.spring.key.ExpressionKey;
 import io.nebis.spring.key.KeySource;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Set;
@@ -29,6 +30,7 @@ public final class StepArguments {
     /** The changes in base64, or {@link #NOT_STORED}. */
     private static final String CHANGES = "Nebis-Argument-Changes";
     private static final String NOT_STORED = "-";
+    private static final String WROTE_ROWS = "Nebis-Wrote-Rows";
     private static final int OTHER_HEADER_BYTES = 1024;
 
     private final DeclaredMethod method;
@@ -70,7 +72,13 @@ public final class StepArguments {
         ArgumentSnapshot compared = named == null ? call.changes().before()
                 : new ArgumentSnapshot(named.stream().map(expression -> expression.value(invocation)).toArray(), json);
         if (!compared.skippedTypes().isEmpty() && named == null) {
-            throw StartupChecks.refusal(method.method(), uncompared(String.join(", ", compared.skippedTypes())), null);
+            String types = String.join(", ", compared.skippedTypes());
+            if (!call.caller().call().hasStepEffects()) {
+                throw StartupChecks.refusal(method.method(), uncompared(types), null);
+            }
+            // A refusal would leave the request half done. So the arguments count as changed in every other attempt.
+            warnOnce("stops every retry of its request", uncompared(types));
+            return compared.digest() + call.caller().call().attempt().fencingToken();
         }
         return compared.digest();
     }
@@ -92,6 +100,19 @@ public final class StepArguments {
             text = NOT_STORED;
         }
         return text.isEmpty() ? success : success.with(List.of(new Header(CHANGES, text)));
+    }
+
+    /** Marks the success of a step that has written in its request's transaction. Release 0.9.0 then stops too. */
+    static Result withRows(Result success) {
+        Response value = success.response();
+        List<Header> headers = new ArrayList<>(value.headers());
+        headers.removeIf(header -> header.name().equals(CHANGES));
+        headers.addAll(List.of(new Header(CHANGES, NOT_STORED), new Header(WROTE_ROWS, "true")));
+        return success.notStored() ? success : Result.done(new Response(value.status(), headers, value.body()));
+    }
+
+    static boolean hasRows(Response stored) {
+        return stored.header(WROTE_ROWS) != null;
     }
 
     /** Returns false if the stored step had changed its arguments, and that cannot be repeated. */

@@ -22,6 +22,7 @@ public final class StepCall {
     /** What the step's attempt has handed to the engine; null if that is not known. */
     private volatile Result recorded;
     private volatile int id;
+    private volatile boolean awaitsSecondRun;
     /** The result for the request's method is the one that the engine has, or will get. */
     private volatile boolean matchesRecord;
 
@@ -85,9 +86,28 @@ public final class StepCall {
         throw new IdempotentException("misconfigured", problem, 0, null, null);
     }
 
-    public void recording(Result result) {
+    /** Returns the result to record. A success says so if a rollback of its request would take its rows along. */
+    public Result recording(Result result) {
         recorded = result;
-        caller.calledSteps().transaction().beforeRecord(step.name(method));
+        boolean hasSucceeded = result.certainty() == Certainty.DONE && !ExceptionCodec.isException(result.response())
+                && result.response().status() < 400 && result.response().header(Result.RETURNED_FAILURE.name()) == null;
+        boolean canSaySo = method.stored().storesValues() || !method.values().isVoid();
+        boolean hasWritten = hasSucceeded && caller.calledSteps().transaction().beforeRecord(canSaySo);
+        return hasWritten ? StepArguments.withRows(result) : result;
+    }
+
+    /** Returns whether the step runs when it is called again, because its replay cannot be used. */
+    boolean allowSecondRun() {
+        awaitsSecondRun = caller.call().allowSecondRun(id);
+        return awaitsSecondRun;
+    }
+
+    /** Returns true once after {@link #allowSecondRun} did. */
+    public boolean beginSecondRun() {
+        boolean begins = awaitsSecondRun;
+        awaitsSecondRun = false;
+        matchesRecord &= !begins;
+        return begins;
     }
 
     /** The step has run, and the request gets its value or, if {@code failure} is not null, its exception. */

@@ -21,6 +21,15 @@ import org.springframework.util.ClassUtils;
 /** Turns a step's stored result into the value or the exception that its request got the first time. */
 public record StepReplay(IdempotentMethod method, StepCall call, Answer answer) {
     private static final Log LOG = LogFactory.getLog(StepReplay.class);
+    private static final String BY_OPERATOR = "Nebis-Settled";
+
+    /** Returns the exceptions with which a step may be settled as refused. */
+    public static List<Class<?>> refusalTypes(IdempotentMethod step) {
+        return Stream.of(listed(step, "final-exceptions"), listed(step, "retryable-exceptions"),
+                        List.of(step.method().getExceptionTypes()),
+                        List.<Class<?>>of(RejectedException.class, NotExecutedException.class))
+                .<Class<?>>flatMap(List::stream).distinct().toList();
+    }
 
     public Object deliver() throws Throwable {
         CalledSteps steps = call.caller().calledSteps();
@@ -38,11 +47,21 @@ public record StepReplay(IdempotentMethod method, StepCall call, Answer answer) 
         }
         Throwable failure = ExceptionCodec.isException(stored) ? storedException() : settledException();
         steps.failed(failure, answer.stepId(), !answer.notExecuted());
+        if (stored.header(BY_OPERATOR) != null) {
+            // Any other exception would reach the client as a fault of the server.
+            boolean isOwnRefusal = failure instanceof RejectedException || method.classifier().isFinal(failure);
+            steps.settled(failure,
+                    isOwnRefusal ? failure : method.exceptions().create(RejectedException.class, stored));
+        }
         throw failure;
     }
 
     private Object value() {
         Response stored = answer.response();
+        if (StepArguments.hasRows(stored)) {
+            throw unusable(StepReport.LOST_ROWS, "the rows that it wrote in its request's transaction were rolled "
+                    + "back. Write them by hand, if they are needed");
+        }
         Object value;
         try {
             stored = CarriedValue.isIn(stored) ? CarriedValue.read(stored) : stored;
@@ -71,19 +90,18 @@ public record StepReplay(IdempotentMethod method, StepCall call, Answer answer) 
         if (answer.notExecuted()) {
             return new NotExecutedException(stored.text());
         }
-        List<Class<?>> finals = listed("final-exceptions");
+        List<Class<?>> finals = listed(method, "final-exceptions");
         String name = answer.refusalType().replace("::", ".");
         if (name.isEmpty()) {
             return method.exceptions().create(finals.size() == 1 ? finals.get(0) : RejectedException.class, stored);
         }
-        Class<?> type = Stream.of(finals, listed("retryable-exceptions"), List.of(method.method().getExceptionTypes()),
-                        List.<Class<?>>of(RejectedException.class, NotExecutedException.class)).flatMap(List::stream)
+        Class<?> type = refusalTypes(method).stream()
                 .filter(one -> Arrays.asList(one.getName(), one.getCanonicalName(), one.getSimpleName()).contains(name))
                 .findFirst().orElseThrow(() -> unreadable("it neither lists nor declares the exception " + name, null));
         return method.exceptions().create(type, stored);
     }
 
-    private List<Class<?>> listed(String setting) {
+    private static List<Class<?>> listed(IdempotentMethod method, String setting) {
         List<Class<?>> types = new ArrayList<>();
         ClassLoader loader = method.targetClass().getClassLoader();
         for (String listed : method.operation().list(setting)) {
@@ -97,11 +115,17 @@ public record StepReplay(IdempotentMethod method, StepCall call, Answer answer) 
 
     /** The cause is left out, because its message may quote the stored value. */
     private IdempotentException unreadable(String reason, Exception cause) {
-        call.report(StepReport.UNREADABLE);
+        return unusable(StepReport.UNREADABLE,
+                reason + (cause == null ? "" : " (" + cause.getClass().getSimpleName() + ")"));
+    }
+
+    private IdempotentException unusable(StepReport report, String reason) {
         String message = "The step '" + method.name() + "' cannot be replayed: " + reason
-                + (cause == null ? "" : " (" + cause.getClass().getSimpleName() + ")")
                 + ". Correct its result on the dashboard, or with `nebis records settle`.";
-        LOG.error(message);
+        if (!call.allowSecondRun()) {
+            call.report(report);
+            LOG.error(message);
+        }
         return new IdempotentException("stopped", message, 0, null, null);
     }
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.steps;
 
-/** The transaction in which a request calls its steps. Each method gets the step's name, on the step's thread. */
+/** The transaction in which a request calls its steps. Each method is called on the step's thread. */
 public interface StepTransaction {
     /** For a request without a transaction. */
     StepTransaction NONE = new StepTransaction() { };
@@ -9,14 +9,19 @@ public interface StepTransaction {
     /** Throws if the step must not run. */
     default void beforeStep(String step) { }
 
-    /** The step has run, and its result is about to be recorded. */
-    default void beforeRecord(String step) { }
+    /**
+     * The step has run, and its result is about to be recorded. Returns whether it has written in this transaction.
+     * {@code canSaySo} is false if that result cannot carry a mark.
+     */
+    default boolean beforeRecord(boolean canSaySo) {
+        return false;
+    }
 
-    /** The step has returned or thrown. Throws if the request must fail instead. */
-    default void afterStep(String step) { }
+    /** The step has returned or thrown. Throws if its writes have failed. */
+    default void afterStep() { }
 
-    /** Returns whether a step has written a row that its replay would not write again. */
-    default boolean hasWriteOfStep() {
+    /** Returns whether a step has written a row that no retry could either replay or write again. */
+    default boolean hasUnmarkedWriteOfStep() {
         return false;
     }
 }

@@ -71,11 +71,24 @@ final class CapturedResponse extends HttpServletResponseWrapper {
 
     /** Replaces all that was written by the given headers and a snapshot. */
     void replace(List<Header> earlier, Response response) {
-        reset();
         List<Header> headers = new ArrayList<>(earlier);
         headers.removeIf(header -> response.header(header.name()) != null
                 && !"Set-Cookie".equalsIgnoreCase(header.name()) && !"Vary".equalsIgnoreCase(header.name()));
         headers.addAll(response.headers());
+        restart(headers);
+        setStatus(response.status());
+        if ("error".equals(response.header(ControllerExchange.STORED_AS_HTTP))) {
+            error = response.text();
+        } else if (response.status() == SC_FOUND && response.body().length == 0) {
+            redirect = response.header("Location");
+        } else {
+            buffer.writeBytes(response.body());
+        }
+    }
+
+    /** Replaces all that was written by these headers. */
+    void restart(List<Header> headers) {
+        reset();
         Set<String> seen = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
         for (Header header : headers) {
             if (header.name().startsWith("Nebis-")) {
@@ -86,14 +99,6 @@ final class CapturedResponse extends HttpServletResponseWrapper {
             } else {
                 addHeader(header.name(), header.value());
             }
-        }
-        setStatus(response.status());
-        if ("error".equals(response.header(ControllerExchange.STORED_AS_HTTP))) {
-            error = response.text();
-        } else if (response.status() == SC_FOUND && response.body().length == 0) {
-            redirect = response.header("Location");
-        } else {
-            buffer.writeBytes(response.body());
         }
     }
 

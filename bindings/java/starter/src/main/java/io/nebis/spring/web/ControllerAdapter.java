@@ -136,7 +136,7 @@ public final class ControllerAdapter implements HandlerAdapter, Ordered {
 
     private static boolean hasAdvice(ApplicationContext context, Class<?> kind) {
         return ControllerAdviceBean.findAnnotatedBeans(context).stream().map(ControllerAdviceBean::getBeanType)
-                .anyMatch(type -> type != null && kind.isAssignableFrom(type));
+                .anyMatch(type -> type != null && type != OpenRequestAdvice.class && kind.isAssignableFrom(type));
     }
 
     /** Spring 6 requires this method. */

@@ -2,6 +2,8 @@
 package io.nebis.spring.web;
 
 import io.nebis.spring.IdempotentException;
+import io.nebis.spring.RepeatSubmitException;
+import io.nebis.spring.support.Causes;
 import java.lang.annotation.Annotation;
 import java.lang.reflect.Method;
 import java.util.Arrays;
@@ -26,6 +28,25 @@ public final class ExceptionHandlers {
     /** Returns whether Spring answers the exception with a 4xx status by itself. */
     public static boolean hasClientStatus(Throwable failure) {
         return failure instanceof ErrorResponse response && response.getStatusCode().is4xxClientError();
+    }
+
+    /** Returns whether Spring or Spring Security answers the exception with a status other than 500. */
+    public static boolean hasOwnStatus(Throwable failure) {
+        return Causes.of(failure).anyMatch(cause -> !List.of(0, 500).contains(HttpValues.statusOf(cause))
+                || cause.getClass().getName().startsWith("org.springframework.security."));
+    }
+
+    /**
+     * Returns the exception by which to look for a handler. Spring also tries its causes, but a handler for a step's
+     * refusal must not report an open request as failed.
+     */
+    public static Throwable withoutHiddenCause(Throwable thrown) {
+        if (!(thrown instanceof IdempotentException own) || !OpenRequest.mayBeOpen(own.getProblem())) {
+            return thrown;
+        }
+        return own.getCause() == null ? own : own instanceof RepeatSubmitException
+                ? new RepeatSubmitException(own.getProblem(), own.getMessage(), 0, null, null)
+                : new IdempotentException(own.getProblem(), own.getMessage(), 0, null, null);
     }
 
     /**

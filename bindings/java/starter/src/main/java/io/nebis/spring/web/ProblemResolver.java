@@ -35,6 +35,11 @@ public final class ProblemResolver implements HandlerExceptionResolver, Ordered 
         if (problem.status() == HttpServletResponse.SC_INTERNAL_SERVER_ERROR) {
             LOG.error("An @Idempotent method failed", exception);
         }
+        send(problem, request, response);
+        return new ModelAndView();
+    }
+
+    static void send(Response problem, HttpServletRequest request, HttpServletResponse response) {
         boolean asPage = ErrorPages.replaces(problem, new ServletInboundRequest(request, response));
         response.resetBuffer();
         response.setStatus(problem.status());
@@ -50,6 +55,5 @@ public final class ProblemResolver implements HandlerExceptionResolver, Ordered 
         } catch (IOException e) {
             LOG.debug("The client did not receive a problem document", e);
         }
-        return new ModelAndView();
     }
 }

@@ -3,12 +3,12 @@ package io.nebis.spring.web;
 
 import io.nebis.jni.Response;
 import io.nebis.spring.IdempotentException;
+import io.nebis.spring.support.Causes;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
-import jakarta.servlet.http.HttpServletResponseWrapper;
-import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.springframework.context.ApplicationContext;
 import org.springframework.core.Ordered;
@@ -18,10 +18,12 @@ import org.springframework.web.method.HandlerMethod;
 import org.springframework.web.method.annotation.ExceptionHandlerMethodResolver;
 import org.springframework.web.servlet.HandlerExceptionResolver;
 import org.springframework.web.servlet.ModelAndView;
+import org.springframework.web.util.WebUtils;
 
 /**
  * Keeps the status and Retry-After of a refusal, which a catch-all exception handler would report as a fault of the
- * server. A handler that names a Nebis exception still writes the body.
+ * server. A handler that names a Nebis exception still writes the body. The same goes for a method's own exception that
+ * has left its request open, unless a handler that names it answers with no refusal.
  */
 public final class RefusalResolver implements HandlerExceptionResolver, Ordered {
     static final String ATTRIBUTE = "io.nebis.refusal";
@@ -51,51 +53,46 @@ public final class RefusalResolver implements HandlerExceptionResolver, Ordered 
     @Override
     public ModelAndView resolveException(HttpServletRequest request, HttpServletResponse response, Object handler,
                                          Exception exception) {
-        if (!(request.getAttribute(ATTRIBUTE) instanceof IdempotentException refusal)) {
-            return null;
-        }
-        boolean handled = handler instanceof HandlerMethod method
-                && hasOwnHandler(method.getBeanType(), UnfinishedRequest.forHandlers(exception));
-        if (!UnfinishedRequest.decidesStatus(refusal, exception, handled)) {
-            return null;
-        }
-        if (handled && !UnfinishedRequest.overridesHandlers(refusal)) {
+        OpenRequest open = ServletInboundRequest.openRequest(request);
+        if (request.getAttribute(ATTRIBUTE) instanceof IdempotentException refusal
+                && Causes.of(exception).anyMatch(refusal::equals)) {
+            if (!hasOwnHandler(handler, ExceptionHandlers.withoutHiddenCause(exception))) {
+                return new ProblemResolver().resolveException(request, response, handler, refusal);
+            }
+            Optional.ofNullable(open).ifPresent(OpenRequest::keepBody);
             setStatus(response, refusal.getHttpResponse());
             return null;
         }
-        UnfinishedRequest.logHiddenFailure(refusal);
-        IdempotentException substitute = UnfinishedRequest.substituteFor(refusal);
-        ModelAndView written = substitute != null && handler instanceof HandlerMethod method
-                && hasOwnHandler(method.getBeanType(), substitute)
-                ? callHandler(request, response, handler, substitute) : null;
-        return written != null ? written : new ProblemResolver().resolveException(request, response, handler, refusal);
+        GuardedResponse guarded = WebUtils.getNativeResponse(response, GuardedResponse.class);
+        if (open == null || !open.isCauseOf(exception) || response.isCommitted()) {
+            return null;
+        }
+        if (guarded != null && !(exception instanceof IdempotentException)
+                && (hasOwnHandler(handler, exception) || ExceptionHandlers.hasOwnStatus(exception))) {
+            ModelAndView own = callHandlers(request, response, handler, exception);
+            if (own == null || !open.withholds(own.getStatus() == null ? response.getStatus()
+                    : own.getStatus().value())) {
+                return own;
+            }
+            guarded.discard();
+        }
+        return answerForNebis(request, response, handler, open);
     }
 
-    /** The handler writes the body. Its own status could tell the client that an open request has ended. */
-    private ModelAndView callHandler(HttpServletRequest request, HttpServletResponse response, Object handler,
-            IdempotentException refusal) {
-        setStatus(response, refusal.getHttpResponse());
-        HttpServletResponse keepsStatus = new HttpServletResponseWrapper(response) {
-            @Override
-            public void setStatus(int status) { }
+    private ModelAndView answerForNebis(HttpServletRequest request, HttpServletResponse response, Object handler,
+            OpenRequest open) {
+        open.takeOver();
+        setStatus(response, open.problem());
+        ModelAndView written =
+                hasOwnHandler(handler, open.answer()) ? callHandlers(request, response, handler, open.answer()) : null;
+        return written != null ? written
+                : new ProblemResolver().resolveException(request, response, handler, open.answer());
+    }
 
-            @Override
-            public void sendError(int status) throws IOException {
-                super.sendError(getStatus());
-            }
-
-            @Override
-            public void sendError(int status, String message) throws IOException {
-                super.sendError(getStatus(), message);
-            }
-        };
-        ModelAndView view = others.obtain().stream()
-                .map(resolver -> resolver.resolveException(request, keepsStatus, handler, refusal))
+    private ModelAndView callHandlers(HttpServletRequest request, HttpServletResponse response, Object handler,
+            Exception exception) {
+        return others.obtain().stream().map(one -> one.resolveException(request, response, handler, exception))
                 .filter(Objects::nonNull).findFirst().orElse(null);
-        if (view != null) {
-            view.setStatus(null);
-        }
-        return view;
     }
 
     private static void setStatus(HttpServletResponse response, Response problem) {
@@ -106,7 +103,11 @@ public final class RefusalResolver implements HandlerExceptionResolver, Ordered 
     }
 
     /** As in Spring MVC, the first class with any matching handler decides. */
-    private boolean hasOwnHandler(Class<?> controller, Throwable exception) {
+    private boolean hasOwnHandler(Object handler, Throwable exception) {
+        if (!(handler instanceof HandlerMethod method)) {
+            return false;
+        }
+        Class<?> controller = method.getBeanType();
         Stream<Class<?>> advised = advice.obtain().stream().filter(bean -> bean.isApplicableToBeanType(controller))
                 .map(ControllerAdviceBean::getBeanType);
         return Stream.concat(Stream.of(controller), advised).map(HANDLERS::get)

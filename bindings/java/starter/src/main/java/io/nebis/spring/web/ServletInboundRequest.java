@@ -32,6 +32,12 @@ record ServletInboundRequest(HttpServletRequest request, HttpServletResponse res
                 ? new ServletInboundRequest(current.getRequest(), current.getResponse()) : NONE;
     }
 
+    /** Is {@link OpenRequest#of}, but creates no notes, because every response asks it. */
+    @SuppressWarnings("unchecked") // only notes() sets the attribute
+    static OpenRequest openRequest(HttpServletRequest request) {
+        return hasEnded(request) ? null : OpenRequest.in((Map<Object, Object>) request.getAttribute(NOTES));
+    }
+
     @Override
     public void headers(List<String> names, BiConsumer<String, String> visitor) {
         for (String name : names != null ? names : Collections.list(request.getHeaderNames())) {

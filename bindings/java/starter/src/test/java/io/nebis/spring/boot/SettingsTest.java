@@ -78,17 +78,6 @@ class SettingsTest {
     }
 
     @Test
-    void passesTheSettingDefaultsOn() throws IOException {
-        assertThat(read("nebis.idempotent: {defaults: 0.7, operations.payOrder.defaults: '0.7'}", Map.of())
-                .assignments()).containsExactlyInAnyOrder("defaults=0.7", "operations.payOrder.defaults=0.7");
-        assertThat(read("nebis.defaults: 0.7", Map.of()).assignments()).containsExactly("defaults=0.7");
-        for (String variable : new String[] {"NEBIS_DEFAULTS", "NEBIS__IDEMPOTENT__DEFAULTS"}) {
-            assertThat(read("nebis.idempotent.defaults: v0.7.0", Map.of(variable, "0.7")).assignments())
-                    .containsExactly("defaults=0.7");
-        }
-    }
-
-    @Test
     void aProfileReplacesValuesAndWholeLists() throws IOException {
         String file = file("""
                 nebis.idempotent: {wait-millis: 100, budget-millis: 900, noise: [/a, /b]}

@@ -214,14 +214,15 @@ class StepRulesTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"--refused, Declined", "--refused --exception-type Closed, Closed",
-        "--refused --exception-type java.lang.IllegalStateException, problem:stopped"})
+    @CsvSource({"--refused, Declined", "--refused --exception-type Closed, Closed"})
     void aSettledRefusalHasATypeThatTheStepLists(String outcome, String expected) throws Exception {
         body = () -> orElse(() -> steps.charge(1), failure -> steps.undo() + failure.getClass());
         failOnce("charge", new IllegalStateException("timed out"));
         assertResponse(409, "problem:outcome-unknown");
+        assertThatThrownBy(() -> settleCharge("--refused --exception-type java.lang.IllegalStateException"))
+                .hasMessageContaining("neither lists nor declares");
         settleCharge(outcome);
-        assertResponse(expected.startsWith("problem") ? 409 : 200, expected);
+        assertResponse(200, expected);
     }
 
     @Test
@@ -320,7 +321,8 @@ class StepRulesTest {
         failOnce("charge", new NotExecutedException("down"));
         assertThat(assertResponse(503, "problem:unfinished").headers().firstValue("Retry-After")).isPresent();
         failOnce("charge", new Closed(1));
-        assertThat(assertResponse(423, "closed").headers().firstValue("Idempotency-Unfinished")).contains("true");
+        assertThat(assertResponse(503, "problem:unfinished").headers().firstValue("Idempotency-Unfinished"))
+                .contains("true");
         body = () -> steps.reserve() + Integer.parseInt("a bug");
         assertThat(assertResponse(503, "problem:unfinished").body()).doesNotContain("a bug");
     }

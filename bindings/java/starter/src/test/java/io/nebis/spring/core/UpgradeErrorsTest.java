@@ -80,7 +80,7 @@ class UpgradeErrorsTest {
         "nebis.idempotent.operations.refund.defaults", "nebis.idempotent.request-hash-scheme"})
     void aRemovedSettingIsAnUnknownKey(String property) {
         assertThat(Applications.failure(Contexts.perCaller(Refunds.class).properties(property + "=0.7")))
-                .contains(property, "unknown key");
+                .contains(property, "no setting has this name");
     }
 
     @Test

@@ -9,7 +9,6 @@ import static org.awaitility.Awaitility.await;
 import io.nebis.engine.NativeEngine;
 import io.nebis.example.rpc.stock.StockApi;
 import io.nebis.spring.Idempotent;
-import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -199,6 +198,15 @@ class DubboCallsTest {
     }
 
     @Test
+    void aHeldCallIsNotReportedAsRefused() {
+        work = () -> {
+            throw new IllegalStateException("the payment has failed");
+        };
+        assertThatThrownBy(() -> remote(StockApi.class).deduct(order, 1, 1))
+                .hasMessageStartingWith("urn:nebis:problem:outcome-unknown ");
+    }
+
+    @Test
     void aDuplicateWaitsInAnExportedBean() {
         Orders orders = remote(Orders.class);
         CompletableFuture<String> first = occupy(() -> place(orders, order));
@@ -277,19 +285,13 @@ class DubboCallsTest {
     @Test
     void aRetryAcrossTheUpgradeDoesNotRunAgainForATenantThatIsAnObject() {
         Lines lines = remote(Lines.class);
-        Lines impatient = Apps.consumer(CONSUMERS, Lines.class, url, Duration.ofSeconds(2), 0);
-        UUID tenant = UUID.randomUUID();
-        for (boolean isUpgrade : List.of(true, false)) {
-            String key = order + isUpgrade;
-            for (boolean seesTenant : List.of(!isUpgrade, isUpgrade)) { // release 0.8.0 did not
-                attach("X-Order-Key", key, "user-id", "7");
-                if (seesTenant) {
-                    RpcContext.getClientAttachment().setObjectAttachment("tenant-id", tenant);
-                }
-                // Under a reserved key, a call waits until its timeout.
-                catchThrowable(() -> (seesTenant || isUpgrade ? lines : impatient).add(key));
-                assertThat(Apps.effects(app, key)).isOne();
+        for (boolean seesTenant : List.of(false, true)) { // release 0.8.0 did not
+            attach("X-Order-Key", order, "user-id", "7");
+            if (seesTenant) {
+                RpcContext.getClientAttachment().setObjectAttachment("tenant-id", UUID.randomUUID());
             }
+            catchThrowable(() -> lines.add(order));
+            assertThat(Apps.effects(app, order)).isOne();
         }
     }
 

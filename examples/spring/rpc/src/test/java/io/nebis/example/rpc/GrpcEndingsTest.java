@@ -97,6 +97,16 @@ class GrpcEndingsTest {
         await().atMost(Apps.PATIENCE).until(() -> rows() == 1);
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aHeldCallIsNotReportedAsRefused(boolean hasStatus) {
+        SceneService.scene = (call, reply) -> {
+            throw hasStatus ? Status.INTERNAL.asRuntimeException() : new IllegalStateException("no reply");
+        };
+        assertThat(server.send(SceneService.method("external"), note).outcome())
+                .isEqualTo("FAILED_PRECONDITION outcome-unknown");
+    }
+
     @Test
     void aUnaryMethodMayDisableAutomaticRequests() {
         SceneService.scene = (call, reply) -> {
@@ -187,7 +197,7 @@ class GrpcEndingsTest {
         GrpcServer.Sent sent = server.send(SceneService.method("atomic"), note);
         await().atMost(Apps.PATIENCE).until(() -> entered.getNumberOfDependents() > 0 && busyThreads() == 0);
         entered.complete(null);
-        assertThat(sent.outcome()).isEqualTo("NOT_FOUND");
+        assertThat(sent.outcome()).isEqualTo("FAILED_PRECONDITION outcome-unknown");
         assertThat(retry("atomic")).isEqualTo("FAILED_PRECONDITION outcome-unknown");
     }
 

@@ -15,6 +15,7 @@ import io.nebis.spring.Idempotent;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -242,7 +243,17 @@ class ParityTest {
             return entered.isDone() ? outcome : outcome + " " + sent.trailers().get() + " "
                     + catchThrowable(() -> sent.reply().get());
         }).toList();
-        assertThat(seen.get(1)).isEqualTo(seen.get(0));
+        assertSameUnlessHeld(seen, scene == GrpcScene.LATE_ERROR || "external".equals(method)
+                && EnumSet.range(GrpcScene.ERROR, GrpcScene.EXCEPTION_AFTER_AN_ERROR).contains(scene));
+    }
+
+    /** The caller of a call that holds its key must not be told that it has failed. */
+    private static void assertSameUnlessHeld(List<String> seen, boolean isHeld) {
+        if (isHeld) {
+            assertThat(seen.get(1)).contains("outcome-unknown");
+        } else {
+            assertThat(seen.get(1)).isEqualTo(seen.get(0));
+        }
     }
 
     /** On a slow machine, a short deadline may pass before the call has left the client. */
@@ -276,7 +287,8 @@ class ParityTest {
             awaitRows(side, order, scene.rows);
             return outcome + " " + RpcContext.getClientResponseContext().getObjectAttachments().keySet();
         }).toList();
-        assertThat(seen.get(1)).isEqualTo(seen.get(0));
+        assertSameUnlessHeld(seen,
+                scene == DubboScene.LATE_EXCEPTION || scene == DubboScene.EXCEPTION && "external".equals(method));
     }
 
     @Test

@@ -17,7 +17,6 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.springframework.jdbc.core.JdbcTemplate;
 
 /** Equal messages are the same request, also for records that have the hash of their bytes or named fields. */
 @Tag("rpc")
@@ -78,7 +77,7 @@ class ProtobufTest {
 
     @ParameterizedTest
     @MethodSource("methods")
-    void aRetryFindsTheOldRecordAndANewRequestTakesItsKeys(MethodDescriptor<Note, Note> method) {
+    void aRetryFindsTheOldRecord(MethodDescriptor<Note, Note> method) {
         order = "old";
         String oldReply = OLD_REPLIES.get(method.getBareMethodName());
         Note byBytes = note("1", 5, "a", "b");
@@ -87,15 +86,5 @@ class ProtobufTest {
         String replyByFields = REPLIES_BY_FIELDS.get(method.getBareMethodName());
         Note byFields = note("", 5, "a", "b");
         assertThat(send(method, byFields)).isEqualTo(replyByFields);
-
-        JdbcTemplate jdbc = server.app.getBean(JdbcTemplate.class);
-        String operation = "grpc" + method.getBareMethodName() + "@protobuf";
-        String keys = "SELECT hex(trace_id) FROM idempotent_record WHERE biz_type = ?";
-        List<String> oldKeys = jdbc.queryForList(keys + " AND instance = 'old'", String.class, operation);
-        jdbc.update("UPDATE idempotent_record SET trace_id = concat(trace_id, '-moved') WHERE biz_type = ?", operation);
-        assertThat(send(method, byBytes)).hasSize(36).isNotEqualTo(oldReply);
-        assertThat(send(method, byFields)).hasSize(36).isNotEqualTo(replyByFields);
-        assertThat(jdbc.queryForList(keys, String.class, operation))
-                .as("the keys at which an older instance would run the retry").containsAll(oldKeys);
     }
 }

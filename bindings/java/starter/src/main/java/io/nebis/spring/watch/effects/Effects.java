@@ -103,10 +103,7 @@ public final class Effects implements WriteWatch {
         /** Is called for each statement, with the global transaction whose rollback would undo it, or null. */
         void belongsTo(String id) {
             globalId = id;
-            int first = 0;
-            while (first < attempts.size() && !attempts.get(first).global.covers(id)) {
-                first++;
-            }
+            int first = (int) attempts.stream().takeWhile(effects -> !effects.global.covers(id)).count();
             firstCovered = Math.max(firstCovered, first);
         }
 
@@ -217,11 +214,12 @@ public final class Effects implements WriteWatch {
 
     /** Returns whether this thread is in the call of a step that has left writes in its caller's transaction. */
     public boolean hasOpenWritesOfStep() {
-        if (steps != null && CURRENT.get() == steps) {
-            JdbcInquiries.ask(steps.doubts.unsettled().stream().filter(Doubts.Group::isOpen).toList(), resolver);
-            return steps.hasOpenWrites();
+        Effects call = CURRENT.get();
+        if (steps == null || call == null || call.outer != steps) {
+            return false;
         }
-        return false;
+        JdbcInquiries.ask(call.doubts.unsettled().stream().filter(Doubts.Group::isOpen).toList(), resolver);
+        return call.hasOpenWrites();
     }
 
     /** From now on, the writes of steps count only for this attempt's callers. Call it before {@link #start}. */
@@ -236,7 +234,9 @@ public final class Effects implements WriteWatch {
             return () -> { };
         }
         request.steps.outer = request.outer;
-        CURRENT.set(request.steps);
+        Effects call = new Effects(request.resolver);
+        call.outer = request.steps;
+        CURRENT.set(call);
         return () -> CURRENT.set(request);
     }
 
