@@ -11,6 +11,7 @@ spring:
 
 provider:
   url: ${PROVIDER_URL}
+  key: ${PROVIDER_KEY}
   webhook-secret: ${WEBHOOK_SECRET}
 
 # [nebis]

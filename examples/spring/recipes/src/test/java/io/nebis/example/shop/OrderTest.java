@@ -30,6 +30,7 @@ class OrderTest extends ShopFixture {
                 .onDeath(key -> jdbc.update("UPDATE products SET cents = cents + 1"))
                 .effect("orders", () -> statuses().size())
                 .effect("charges", () -> provider.amounts("charges").size())
+                .effect("logged", () -> number("SELECT COUNT(*) FROM provider_calls"))
                 .effect("paid", () -> Collections.frequency(statuses(), "PAID"))
                 .forbidOperator().verify();
         // [/crash-test]

@@ -4,6 +4,7 @@ package io.nebis.example.shop;
 import static org.springframework.test.web.servlet.request.MockMvcRequestBuilders.post;
 
 import io.nebis.example.shop.common.R;
+import io.nebis.example.shop.payment.ProviderClient;
 import io.nebis.spring.IdempotentRecords;
 import io.nebis.spring.test.AutoConfigureCrashTest;
 import io.nebis.spring.test.CrashTest;
@@ -28,7 +29,7 @@ import tools.jackson.databind.ObjectMapper;
 /** Gives each test an empty shop that sells tea for 500 cents. */
 @SpringBootTest
 @AutoConfigureMockMvc
-@AutoConfigureCrashTest
+@AutoConfigureCrashTest(calls = ProviderClient.class)
 abstract class ShopFixture {
     static final Duration TIMEOUT = Duration.ofMinutes(2);
 
@@ -41,7 +42,7 @@ abstract class ShopFixture {
 
     @BeforeEach
     void emptyShop() {
-        for (String table : List.of("addresses", "products", "orders", "top_ups", "accounts")) {
+        for (String table : List.of("addresses", "products", "orders", "provider_calls", "top_ups", "accounts")) {
             jdbc.update("DELETE FROM " + table);
         }
         jdbc.update("INSERT INTO products VALUES ('tea', 500, 1000)");

@@ -19,6 +19,15 @@ public class Login implements HandlerInterceptor, WebMvcConfigurer {
         return USER_ID.get();
     }
 
+    public static void runAs(String userId, Runnable work) {
+        USER_ID.set(userId);
+        try {
+            work.run();
+        } finally {
+            USER_ID.remove();
+        }
+    }
+
     @Override
     public void addInterceptors(InterceptorRegistry registry) {
         registry.addInterceptor(this).excludePathPatterns("/webhooks/**", "/error");

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.example.shop.order;
 
+import io.nebis.example.shop.common.Login;
 import io.nebis.spring.AbandonedAction;
 import io.nebis.spring.AbandonedCallback;
 import io.nebis.spring.AbandonedRequest;
@@ -17,7 +18,7 @@ class Resume implements AbandonedCallback {
 
     @Override
     public void runAsCaller(AbandonedRequest request, Runnable work) {
-        work.run(); // first restore request.principal() and request.tenant() if steps or SQL plug-ins use them
+        Login.runAs(request.principal(), work);
     }
 }
 // [/resume]

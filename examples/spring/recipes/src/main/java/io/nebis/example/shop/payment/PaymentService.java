@@ -10,16 +10,21 @@ import org.springframework.stereotype.Service;
 @Service
 public class PaymentService {
     private final ProviderClient provider;
+    private final CallLog calls;
 
-    PaymentService(ProviderClient provider) {
+    PaymentService(ProviderClient provider, CallLog calls) {
         this.provider = provider;
+        this.calls = calls;
     }
 
     // [charge]
     @IdempotentStep(value = "charge", effects = Effects.EXTERNAL,
             finalExceptions = Declined.class, settings = "on-unknown=retry")
     public String charge(String cardId, long cents) {
-        return provider.charge(IdempotentContext.current().providerKey(), cardId, cents);
+        String key = IdempotentContext.current().providerKey();
+        String paymentId = provider.charge(key, cardId, cents);
+        calls.add(key, paymentId);
+        return paymentId;
     }
     // [/charge]
 
