@@ -226,7 +226,7 @@ torture: deps  ## Kill and pause the order service under load, then audit it (ST
 	$(call BUILD,release) --target nebis-torture $(if $(filter --gateway,$(ARGS)),nebis)
 	build/release/bin/nebis-torture $(if $(STORE),--store $(STORE)) $(if $(GATE),--gate $(GATE)) $(ARGS)
 
-torture-upgrade: deps  ## Run the torture on PostgreSQL during an upgrade from release 0.8.0 and a rollback
+torture-upgrade: deps  ## Run the torture on PostgreSQL during an upgrade from release 0.9.0 and a rollback
 	$(call BUILD,release) --target nebis-torture nebis
 	JOBS=$(JOBS) tests/compat/mixed-fleet build/release $(or $(FROM),39c54453) $(ARGS)
 
