@@ -24,6 +24,7 @@ import org.springframework.core.io.InputStreamSource;
 /** Searches a declared type, with its elements and fields, for what a value of it will contain. */
 public final class DeclaredTypes {
     private static final int MAX_TYPES = 1000;
+    private static final byte[] EMPTY_OBJECT = {'{', '}'};
 
     private DeclaredTypes() { }
 
@@ -41,16 +42,37 @@ public final class DeclaredTypes {
                         && !Modifier.isTransient(member.field().getModifiers()));
     }
 
-    /** Returns a class that is no data, and of which the application's mapper cannot create an object either. */
+    /** Returns a class that is not stored by its fields, and that the application's mapper cannot read either. */
     public static Optional<Class<?>> findUnstorable(ResolvableType root, ValueJson json) {
-        return find(root, type -> !type.isInterface() && isUncompared(type, json.fields()) && lacksCreator(type, json),
+        return find(root, type -> !type.isInterface()
+                        && (isUncompared(type, json.fields()) && lacksCreator(type, json)
+                                || rejectsOwnJson(type, json)),
                 type -> Supertypes.isJdk(type) || ArgumentSnapshot.dataClassOfType(type, json.fields()) != null,
                 member -> !member.hidden());
     }
 
+    /** Tries an empty object of a library's class, such as a model of a provider's SDK. */
+    private static boolean rejectsOwnJson(Class<?> type, ValueJson json) {
+        if (Supertypes.isJdk(type) || json.fields().isApplication(type)) {
+            return false;
+        }
+        byte[] written = null;
+        try {
+            ValueJson.Codec codec = json.codec(type, type);
+            Object empty = codec.read(EMPTY_OBJECT, null);
+            if (json.fields().codec(type, type, type.getClassLoader()).write(empty, Integer.MAX_VALUE) == null) {
+                written = codec.write(empty);
+                codec.read(written, null);
+            }
+            return false;
+        } catch (IOException | RuntimeException failure) {
+            return written != null; // an earlier failure may be due to the missing data
+        }
+    }
+
     private static boolean lacksCreator(Class<?> type, ValueJson json) {
         try {
-            json.codec(type, type).read(new byte[] {'{', '}'}, null);
+            json.codec(type, type).read(EMPTY_OBJECT, null);
             return false;
         } catch (IOException | RuntimeException failure) {
             // Jackson 2 and 3 each have a class of this name.

@@ -177,7 +177,8 @@ public final class Answers {
         }
         OpenRequest open = OpenRequest.of(invocation.request());
         if (open != null && open.isCauseOf(refusal)) {
-            return; // it has come from a step, which knows less than its request
+            invocation.request().protectStatus(open.answer()); // a step knows less than its request
+            return;
         }
         invocation.request().protectStatus(refusal);
         if (OpenRequest.mayBeOpen(refusal.getProblem())) {
