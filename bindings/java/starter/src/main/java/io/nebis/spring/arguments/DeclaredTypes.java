@@ -24,7 +24,6 @@ import org.springframework.core.io.InputStreamSource;
 /** Searches a declared type, with its elements and fields, for what a value of it will contain. */
 public final class DeclaredTypes {
     private static final int MAX_TYPES = 1000;
-    private static final byte[] EMPTY_OBJECT = {'{', '}'};
 
     private DeclaredTypes() { }
 
@@ -42,42 +41,34 @@ public final class DeclaredTypes {
                         && !Modifier.isTransient(member.field().getModifiers()));
     }
 
-    /** Returns a class that is not stored by its fields, and that the application's mapper cannot read either. */
+    /** Returns a class that is not stored by its fields, and that the application's mapper cannot restore either. */
     public static Optional<Class<?>> findUnstorable(ResolvableType root, ValueJson json) {
-        return find(root, type -> !type.isInterface()
-                        && (isUncompared(type, json.fields()) && lacksCreator(type, json)
-                                || rejectsOwnJson(type, json)),
+        return find(root, type -> !type.isInterface() && failsRoundTrip(type, json),
                 type -> Supertypes.isJdk(type) || ArgumentSnapshot.dataClassOfType(type, json.fields()) != null,
                 member -> !member.hidden());
     }
 
-    /** Tries an empty object of a library's class, such as a model of a provider's SDK. */
-    private static boolean rejectsOwnJson(Class<?> type, ValueJson json) {
-        if (Supertypes.isJdk(type) || json.fields().isApplication(type)) {
+    /** Tries an empty object of a class that is no data, or is a library's, such as a model of a provider's SDK. */
+    private static boolean failsRoundTrip(Class<?> type, ValueJson json) {
+        boolean isNoData = isUncompared(type, json.fields());
+        if (!isNoData && (Supertypes.isJdk(type) || json.fields().isApplication(type))) {
             return false;
         }
+        Object empty = null;
         byte[] written = null;
         try {
             ValueJson.Codec codec = json.codec(type, type);
-            Object empty = codec.read(EMPTY_OBJECT, null);
+            empty = codec.read(new byte[] {'{', '}'}, null);
             if (json.fields().codec(type, type, type.getClassLoader()).write(empty, Integer.MAX_VALUE) == null) {
                 written = codec.write(empty);
                 codec.read(written, null);
             }
             return false;
         } catch (IOException | RuntimeException failure) {
-            return written != null; // an earlier failure may be due to the missing data
-        }
-    }
-
-    private static boolean lacksCreator(Class<?> type, ValueJson json) {
-        try {
-            json.codec(type, type).read(EMPTY_OBJECT, null);
-            return false;
-        } catch (IOException | RuntimeException failure) {
-            // Jackson 2 and 3 each have a class of this name.
-            return Causes.of(failure)
+            // Jackson 2 and 3 each have a class of this name. Another failure may be due to the missing data.
+            boolean isOfClass = Causes.of(failure)
                     .anyMatch(one -> "InvalidDefinitionException".equals(one.getClass().getSimpleName()));
+            return written != null || isOfClass && (isNoData || empty != null);
         }
     }
 
