@@ -12,7 +12,7 @@ import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 
 /**
- * A protected call that has not ended: it is unfinished, stopped, held or in progress, or its store is away. A client
+ * A protected call that has not ended: it is unfinished, stopped, held or in progress, or its store is down. A client
  * that is told "refused" takes a new key, and so repeats the effect. So each entry point asks here whether the
  * application's answer may be sent, and otherwise sends Nebis's own.
  */
