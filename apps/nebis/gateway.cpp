@@ -102,8 +102,9 @@ public:
 
     /// Returns at a stop signal, or with an error that would have refused the start if the store had been up. A reload
     /// may wait for the store, so it runs on another thread, which uses `proxy` until `join` returns.
-    Result<void> run(gateway::Gateway& proxy, const gateway::Signals& signals) {
+    Result<void> run(gateway::Gateway& proxy, const std::string& url, const gateway::Signals& signals) {
         reloader_ = std::async(std::launch::async, [this, &proxy] { return keep_reloading(proxy); });
+        gateway::print_notice("listening on ", url);  // the start needs no further thread
         while (reloader_.wait_for(std::chrono::seconds(0)) != std::future_status::ready) {
             const int number = signals.wait(std::chrono::seconds(1));
             if (number != SIGHUP && number != SIGINT && number != SIGTERM) continue;
@@ -240,8 +241,7 @@ ExitCode run_gateway(GatewayFlags flags) {
                               url + "/orders -H 'Idempotency-Key: order-1' -d item=tea");
     if (!admin_url.empty()) gateway::print_notice("admin on ", admin_url);
     if (const std::string page = (*proxy)->dashboard_url(); !page.empty()) gateway::print_notice("dashboard on ", page);
-    gateway::print_notice("listening on ", url);
-    const auto served = supervisor.run(**proxy, signals);
+    const auto served = supervisor.run(**proxy, url, signals);
     ExitCode code = stop_gateway(**proxy, signals) > 0 ? ExitCode::unreachable : ExitCode::done;
     gateway::set_exit_code(static_cast<int>(served ? code : ExitCode::failed));
     if (!served) {
