@@ -85,6 +85,7 @@ nebis_status nebis_begin_async(nebis_operation* operation, const nebis_request* 
         std::unique_ptr<nebis_call, void (*)(nebis_call*)> owned(new nebis_call, nebis_free_call);
         owned->open = operation->open;
         owned->presentation = operation->presentation;
+        owned->has_steps = !operation->policy.steps.empty();
         owned->context = context;
         const auto queued = std::make_shared<api::QueuedCall>(owned.get(), queue->calls);
         owned->async = queued;

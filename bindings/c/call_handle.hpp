@@ -16,7 +16,7 @@ struct nebis_call {
 
     nebis::Answer& engine_answer() const noexcept { return async ? async->answer() : blocking->answer(); }
     std::optional<nebis::Execution> execution() const { return async ? async->execution() : blocking->execution(); }
-    bool has_transaction() const noexcept { return has_steps || (own_transaction && !held); }
+    bool has_transaction() const noexcept { return (has_steps && blocking) || (own_transaction && !held); }
     bool was_forked() const noexcept { return open->engine.core()->inherited(); }
 
     std::shared_ptr<nebis::c::OpenEngine> open;
@@ -28,7 +28,7 @@ struct nebis_call {
     bool own_transaction = false;
     bool held = false;  ///< after `nebis_leave_transaction`
     bool own_coordinator = false;
-    bool has_steps = false;  ///< of a blocking call, which may then commit its result in the program's transaction
+    bool has_steps = false;  ///< a blocking call may then commit its result in the program's transaction
     bool is_abandoned = false;
     Stage stage = Stage::claiming;  ///< of a blocking call
     nebis::c::FirstCaller first_caller;

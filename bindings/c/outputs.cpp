@@ -89,6 +89,10 @@ void show_answer(nebis_call& call) {
         call.refusal_type = runtime::stored_type_of(answer.response);
         remove_refusal_type(answer.response);
     }
+    // NEBIS_UNKNOWN has left the decision to the steps, and they have freed the key.
+    const bool is_freed = call.has_steps && answer.failure && !answer.error && !answer.unprotected;
+    if (is_freed && remote::choose_problem(answer).word == "outcome-unknown")
+        answer.failure = std::make_exception_ptr(std::runtime_error("the request has failed without an effect"));
     if (!remote::has_response(answer)) call.problem = remote::problem_of(answer);
     call.response.show(answer.response);
     call.answer = nebis_answer{.outcome = static_cast<nebis_outcome>(answer.outcome),

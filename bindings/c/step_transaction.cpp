@@ -42,7 +42,7 @@ namespace api = nebis::c;
 
 nebis_status nebis_repeat_transaction(nebis_call* call) {
     if (call && call->was_forked()) return api::forked();
-    const auto execution = call && call->has_steps ? call->execution() : std::nullopt;
+    const auto execution = call && call->has_steps && call->blocking ? call->execution() : std::nullopt;
     if (!execution) return api::misuse("nebis_repeat_transaction: pass a running blocking call that has steps");
     return api::guarded([&] {
         if (const auto repeated = execution->state()->call->commit().repeat(); !repeated)

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.nebis.spring.Idempotent;
 import io.nebis.spring.IdempotentStep;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.http.HttpResponse;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -63,6 +65,13 @@ class OpenRequestsTest {
             return "placed";
         }
 
+        @Idempotent(bizType = "check", keyFromHeader = "Idempotency-Key", steps = "charge")
+        public String checkAndPlace() {
+            afterCharge.run();
+            bank.charge();
+            return "placed";
+        }
+
         @Idempotent(bizType = "payOut", effects = "external", keyFromHeader = "Idempotency-Key")
         public String payOut() {
             afterCharge.run();
@@ -77,6 +86,11 @@ class OpenRequestsTest {
         @PostMapping("/order")
         String order() {
             return orders.place();
+        }
+
+        @PostMapping("/checked")
+        String checked() {
+            return orders.checkAndPlace();
         }
 
         @PostMapping("/payout")
@@ -146,6 +160,14 @@ class OpenRequestsTest {
         assertThat(first.headers().firstValue("Retry-After")).isPresent();
         App.assertProblem("unfinished", first);
         assertThat(post(path).statusCode()).isEqualTo(200);
+        assertThat(CHARGES).hasValue(1);
+    }
+
+    @Test
+    void aTemporaryFailureBeforeTheFirstStepLeavesNothingOpen() {
+        failOnce(new UncheckedIOException(new IOException("the stock service is down")));
+        assertThat(post("/checked").statusCode()).isEqualTo(500);
+        assertThat(post("/checked").statusCode()).isEqualTo(200);
         assertThat(CHARGES).hasValue(1);
     }
 

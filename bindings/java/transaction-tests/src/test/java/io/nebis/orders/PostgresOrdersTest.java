@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.transaction.UnexpectedRollbackException;
 import org.springframework.transaction.annotation.Transactional;
 
 /** Adds the cases that need a second instance. */
@@ -66,6 +67,19 @@ class PostgresOrdersTest extends OrderCases {
         assertThatThrownBy(() -> Shop.on(url, false, service, WithoutSteps.class).run().close())
                 .hasMessageContaining("so their retries would run again");
         assertOpen(1);
+    }
+
+    @Test
+    void aCaughtDeclineThatDoomsTheTransactionEndsTheRequest() {
+        Orders.body = order -> {
+            try {
+                return transaction().execute(_ -> unchecked(() -> bank.charge(order, Bank.NO_FUNDS)));
+            } catch (RuntimeException declined) {
+                return "declined";
+            }
+        };
+        assertThatThrownBy(this::place).isInstanceOf(UnexpectedRollbackException.class);
+        assertState(0, 0, 0);
     }
 
     @Test

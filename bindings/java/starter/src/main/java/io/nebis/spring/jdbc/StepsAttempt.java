@@ -124,6 +124,9 @@ final class StepsAttempt {
                 && failed.facts().declaration() != Declaration.DONE;
         if (awaitsTasks || hasCommittedWithoutRecord()) {
             execution.finish(failed, TransactionEnd.COMMITTED);
+        } else if (failure instanceof UnexpectedRollbackException && run != null && run.returnedAfterRollback) {
+            // The method has caught what doomed its transaction, such as a declined card. So would every retry.
+            end(() -> decide(failed).with(Certainty.UNLISTED));
         } else {
             end(() -> decide(failed));
         }
