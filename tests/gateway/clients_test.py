@@ -1,6 +1,5 @@
 #!/usr/bin/env python3
 """Real clients retry after a lost response, and a Python and a Node service each place the order once."""
-import shutil
 import subprocess
 import sys
 
@@ -12,11 +11,8 @@ SERVICES = {"python": [sys.executable, PROGRAMS / "service.py"], "node": ["node"
 
 
 def build_go(test, name):
-    # Debian's Go has a compiled standard library; a newer one would compile it first.
-    go = shutil.which("go", path="/usr/bin") or "go"
-    built = test.run_program("env", "-u", "GOROOT", f"GOCACHE={test.folder}/cache", f"GOPATH={test.folder}/go",
-                             go, "build", "-o", name, PROGRAMS / f"{name}.go")
-    test.assertEqual(built.returncode, 0, built.stderr)
+    # Without a time limit, because the first build also compiles Go's standard library.
+    subprocess.check_call(["go", "build", "-o", name, PROGRAMS / f"{name}.go"], cwd=test.folder)
 
 
 class GoProxyBehindTheGateway(GatewayTest):
