@@ -259,12 +259,12 @@ class Installed(unittest.TestCase):
             self.assertEqual(self.shell(command, url), expected, command)
 
     def test_the_starter_uses_only_what_the_oldest_and_the_newest_boot_have(self):
-        starter, = (self.work / "repository/io/nebis/nebis-spring-boot-starter").glob("*/*[0-9].jar")
-        crash_test, = (self.work / "repository/io/nebis/nebis-spring-test").glob("*/*[0-9].jar")
+        jars = list(self.work.glob("repository/io/nebis/nebis-spring-*/*/*[0-9].jar"))
+        self.assertEqual(len(jars), 3)
         # RocketMQ 5.0 has ResponseCode in another package. Its constant is inlined, so it is never loaded.
         for versions, unused in ((OLDEST_BOOT, OLDEST_ROCKETMQ), {"ResponseCode"}), ((BOOT_4, NEWEST_ROCKETMQ), set()):
             with self.subTest(versions):
-                self.assertEqual(missing_references([starter, crash_test], *versions, self.folder), unused)
+                self.assertEqual(missing_references(jars, *versions, self.folder), unused)
 
     def test_the_oldest_and_the_newest_libraries_have_the_private_fields(self):
         starter, = (self.work / "repository/io/nebis/nebis-spring-boot-starter").glob("*/*[0-9].jar")

@@ -8,6 +8,7 @@ import functools
 import io
 import os
 import re
+import shutil
 import subprocess
 import zipfile
 from pathlib import Path
@@ -17,8 +18,6 @@ ROOT = Path(__file__).resolve().parents[2]
 UTF8, LONG, DOUBLE, CLASS, METHOD_HANDLE = 1, 5, 6, 7, 15
 MEMBER_TAGS = (9, 10, 11)
 ONE_INDEX_TAGS = (CLASS, 8, 16, 19, 20)
-# The JDK's classes are not read. Object has only these methods, and any other may have any.
-OBJECT_METHODS = {"equals", "hashCode", "toString", "getClass"}
 # The versions that an application on Spring Boot 3 would choose, by a pattern for the artifact.
 UNMANAGED_BY_BOOT_3 = {"jspecify": "1.0.0", "protobuf-java": "4.37.1", "grpc-(?:api|stub)": "1.86.0",
                        "spring-grpc-core": "0.12.0", r"tools.jackson.core</groupId>\s*<artifactId>[\w-]+": "3.1.10"}
@@ -55,7 +54,8 @@ def parse(content: bytes) -> ClassFile:
         return [pool[part][1] for part in pool[index][1:]]
 
     stream.read(4)
-    parents = [name for index in [number(), *(number() for _ in range(number()))] for name in texts(index)]
+    parents = [name for index in [number(), *(number() for _ in range(number()))] if index
+               for name in texts(index)]
     members = set()
     for _section in "fields", "methods":
         for _member in range(number()):
@@ -98,17 +98,27 @@ def private_fields(starter: Path, boot_version: str, rocketmq_version: str, fold
     return subprocess.check_output(["java", "-cp", path, "io.nebis.spring.listener.FieldCheck"], text=True).split()
 
 
+def jdk_classes(folder: Path) -> dict[str, Path]:
+    """Returns the JDK's class files by their names. Spring's classes inherit methods from them."""
+    home = Path(shutil.which("javac")).resolve().parents[1]
+    subprocess.run([home / "bin/jimage", "extract", "--dir", folder, "--include", "regex:/[^/]+/javax?/.*",
+                    home / "lib/modules"], check=True)
+    return {"/".join(path.relative_to(folder).with_suffix("").parts[1:]): path for path in folder.rglob("*.class")}
+
+
 def missing_references(own_jars: list[Path], boot_version: str, rocketmq_version: str, folder: Path) -> set[str]:
     """Returns names such as `HandlerMethod` and `HandlerMethod.getBean`."""
     with contextlib.ExitStack() as stack:
         jars = [stack.enter_context(zipfile.ZipFile(path))
                 for path in [*libraries(boot_version, folder, rocketmq_version), *own_jars]]
         homes = {name.removesuffix(".class"): jar for jar in jars for name in jar.namelist() if name.endswith(".class")}
-        load = functools.cache(lambda name: parse(homes[name].read(name + ".class")))
+        jdk = jdk_classes(folder / "jdk")
+        load = functools.cache(
+            lambda name: parse(homes[name].read(name + ".class") if name in homes else jdk[name].read_bytes()))
 
         def has(owner, name, descriptor):
-            if owner not in homes:
-                return owner != "java/lang/Object" or name in OBJECT_METHODS
+            if owner not in homes and owner not in jdk:
+                return False
             return (name, descriptor) in load(owner).members or name != "<init>" and any(
                 has(parent, name, descriptor) for parent in load(owner).parents)
 

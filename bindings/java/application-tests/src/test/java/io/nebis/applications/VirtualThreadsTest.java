@@ -4,6 +4,7 @@ package io.nebis.applications;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.nebis.engine.foreign.Api;
 import io.nebis.spring.Idempotent;
 import java.io.IOException;
 import java.net.http.HttpResponse;
@@ -167,8 +168,8 @@ class VirtualThreadsTest {
 
     private static void awaitWaiting(int requests) {
         await().atMost(App.PATIENCE).until(() -> Thread.getAllStackTraces().entrySet().stream()
-                .filter(thread -> thread.getKey().getName().equals("nebis-native") && thread.getValue().length > 0
-                        && thread.getValue()[0].getMethodName().matches("begin|finish")).count() >= requests);
+                .filter(thread -> thread.getKey().getName().equals("nebis-native") && Stream.of(thread.getValue())
+                        .anyMatch(frame -> frame.getClassName().equals(Api.class.getName()))).count() >= requests);
     }
 
     private static void start(Recording pins) {

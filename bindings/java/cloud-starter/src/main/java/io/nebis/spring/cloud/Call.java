@@ -3,7 +3,6 @@ package io.nebis.spring.cloud;
 
 import io.nebis.spring.OutcomeUnknownException;
 import java.time.Duration;
-import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
@@ -96,9 +95,9 @@ final class Call {
 
     /** Undoes what a later interceptor or filter has copied from the incoming request. */
     synchronized void replaceRelayedKey(HttpHeaders headers) {
-        List<String> values = headers.getOrEmpty(KEY);
-        if (key != null && values.stream().anyMatch(this::isRelayed)) {
-            headers.set(KEY, inPlaceOf(values.stream().filter(this::isRelayed).findFirst().orElseThrow()));
+        if (key != null) {
+            new SentHeaders(headers).valuesOf(KEY).filter(this::isRelayed).findFirst()
+                    .ifPresent(relayed -> headers.set(KEY, inPlaceOf(relayed)));
         }
     }
 
