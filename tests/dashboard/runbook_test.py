@@ -8,6 +8,7 @@ from page_support import ENTER, ORDER_FIELD, PageTest, eventually, main
 
 # isort: split
 from crashed_shop import DOUBTFUL, EARLIER, FREED, PAYMENTS, SETTLED, CrashedShop, order_of, runbook
+from wire import PATIENCE
 
 
 class Runbook(CrashedShop, PageTest):
@@ -167,6 +168,7 @@ class Runbook(CrashedShop, PageTest):
         self.upload(f"订单号,流水号\nSO-1001,1\n付款 SO-1002,2\n{others}".encode("gbk"))
         self.click("dialog label", "已生效")
         self.click("dialog button", "预览")
+        eventually(lambda: self.count(".preview"), "the plan, which takes long without optimization", 4 * PATIENCE)
         self.find(".problem-rows", "该行可能涉及这条记录")
         self.assertNotRegex(self.text(".preview .notice, .problem-rows"), "[a-z]{3}")
         self.confirm("对账")
