@@ -48,8 +48,8 @@ protected:
 TEST_F(Payments, C27_paid_after_our_deadline_while_the_retry_already_asks_it_is_one_payment) {
     const auto start = Clock::now();
     const auto first = pay("late:2500");
-    EXPECT_EQ(first.status, 409);
-    EXPECT_NE(first.body.find("outcome-unknown"), std::string::npos) << first.body;
+    EXPECT_EQ(first.status, 503);
+    EXPECT_NE(first.body.find("problem:unfinished"), std::string::npos) << first.body;
     // The bank has never heard of it yet. It is told to refuse that reference for ever, and only then it runs again.
     const auto again = retry();
     EXPECT_EQ(again.status, 201) << again.body;
@@ -63,7 +63,7 @@ TEST_F(Payments, C27_paid_after_our_deadline_while_the_retry_already_asks_it_is_
 }
 
 TEST_F(Payments, C27_paid_after_our_deadline_and_before_the_retry_it_is_found_and_not_made_again) {
-    EXPECT_EQ(pay("late:1700").status, 409);
+    EXPECT_EQ(pay("late:1700").status, 503);
     for (int i = 0; i < 400 && payments() == 0; ++i) std::this_thread::sleep_for(25ms);
     ASSERT_EQ(payments(), 1U);
     EXPECT_EQ(retry().status, 201);

@@ -89,7 +89,7 @@ bool bank_hangs_up(Stage& stage) {
     Headers flaky = key;
     flaky.emplace_back("X-Bank-Mode", "hang-up");
     const auto first = stage.post(0, "/payments", payment, flaky);
-    const bool unknown = first.reply && first.reply->body.find("outcome-unknown") != std::string::npos;
+    const bool unknown = first.reply && first.reply->body.find("problem:unfinished") != std::string::npos;
     const auto settled = stage.post_until_final(1, "/payments", payment, key);
     const auto again = stage.post_until_final(0, "/payments", payment, key);
     stage.replays += again.replayed();
