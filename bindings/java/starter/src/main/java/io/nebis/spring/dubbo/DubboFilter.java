@@ -40,6 +40,7 @@ public final class DubboFilter implements Filter {
                 && NativeRules.redeliveryFor(refusal.getProblem()) == NativeRules.Redelivery.WAIT) {
             throw new RpcException(RpcException.UNKNOWN_EXCEPTION, describe(refusal));
         }
+        DubboMethod.awaitRecord(request, result);
         return result.whenCompleteWithContext((response, failure) -> {
             if (response != null) {
                 request.responseHeaders().forEach(response::setAttachment);

@@ -14,6 +14,8 @@ import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.apache.dubbo.rpc.AsyncContext;
 import org.apache.dubbo.rpc.AsyncContextImpl;
+import org.apache.dubbo.rpc.AsyncRpcResult;
+import org.apache.dubbo.rpc.Result;
 import org.apache.dubbo.rpc.RpcContext;
 import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.util.ClassUtils;
@@ -39,13 +41,25 @@ public final class DubboMethod implements EntryPoint {
         return isDeclaredService;
     }
 
+    /** Holds a late reply back until it is recorded, because only then is it known whether its request stays open. */
+    static void awaitRecord(RpcRequest request, Result result) {
+        if (request.notes().remove(request) instanceof LateReply recorded && result instanceof AsyncRpcResult later) {
+            later.setResponseFuture(later.getResponseFuture().thenCombine(recorded.reply(), (response, _) -> response));
+        }
+    }
+
     /** Dubbo takes a late reply from its own context, and ignores the return value. */
     @Override
     public Object serve(MethodInvocation call, MethodInterceptor protectedCall) throws Throwable {
         Object value = protectedCall.invoke(call);
+        if (!(value instanceof LateReply recorded)) {
+            return value;
+        }
+        if (CurrentRequest.get() instanceof RpcRequest request) {
+            request.notes().put(request, recorded);
+        }
         Class<?> type = method.getReturnType();
-        return !(value instanceof LateReply) ? value
-                : type.isPrimitive() && type != void.class ? Array.get(Array.newInstance(type, 1), 0) : null;
+        return type.isPrimitive() && type != void.class ? Array.get(Array.newInstance(type, 1), 0) : null;
     }
 
     @Override

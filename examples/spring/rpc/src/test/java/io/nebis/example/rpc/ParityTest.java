@@ -172,6 +172,12 @@ class ParityTest {
             new Thread(() -> reply.write(new IllegalStateException("late"))).start();
             return null;
         }),
+        EXCEPTION_AFTER_THE_RETURN(0, call -> {
+            AsyncContext reply = RpcContext.startAsync();
+            CompletableFuture.delayedExecutor(200, TimeUnit.MILLISECONDS)
+                    .execute(() -> reply.write(new IllegalStateException("later")));
+            return null;
+        }),
         TIMEOUT(1, call -> {
             clientGone.join();
             return call.write();
@@ -287,8 +293,8 @@ class ParityTest {
             awaitRows(side, order, scene.rows);
             return outcome + " " + RpcContext.getClientResponseContext().getObjectAttachments().keySet();
         }).toList();
-        assertSameUnlessHeld(seen,
-                scene == DubboScene.LATE_EXCEPTION || scene == DubboScene.EXCEPTION && "external".equals(method));
+        assertSameUnlessHeld(seen, scene == DubboScene.LATE_EXCEPTION || scene == DubboScene.EXCEPTION_AFTER_THE_RETURN
+                || scene == DubboScene.EXCEPTION && "external".equals(method));
     }
 
     @Test
