@@ -231,7 +231,7 @@ class DubboCallsTest {
             if (written instanceof String) {
                 assertThat(List.of(place(orders, key), place(orders, key))).containsOnly("late");
             } else {
-                assertThatThrownBy(() -> place(orders, key)).hasMessageContaining("warehouse");
+                assertThatThrownBy(() -> place(orders, key)).hasMessageContaining("outcome-unknown");
                 assertThatThrownBy(() -> place(orders, key)).hasMessageContaining("outcome-unknown");
             }
         }

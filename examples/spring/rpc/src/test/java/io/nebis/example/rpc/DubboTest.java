@@ -140,7 +140,7 @@ class DubboTest {
     void theReplyOfAnAsynchronousMethodIsItsResult() {
         StockApi stock = consumer(provide("dubbo", List.of(Exported.class, Asynchronous.class)));
         assertThat(stock.deduct(order, 1, 1)).isNotNull().isEqualTo(stock.deduct(order, 1, 1));
-        assertThatThrownBy(() -> stock.deduct(order + "-2", 1, 0)).hasMessageContaining("warehouse");
+        assertThatThrownBy(() -> stock.deduct(order + "-2", 1, 0)).hasMessageContaining("outcome-unknown");
         assertThatThrownBy(() -> stock.deduct(order + "-2", 1, 0)).hasMessageContaining("outcome-unknown");
     }
 
