@@ -31,7 +31,8 @@ public final class Upgrades {
             new Service("0.6-after-0.7", true, List.of("defaults=0.6", SCOPE, EFFECTS)),
             new Service("0.7-scheme-3", false, List.of("defaults=0.7", SCOPE, EFFECTS, SCHEME_3)));
 
-    private static final Pattern REFUSED_SETTING = Pattern.compile("unknown key '(request-hash-scheme|defaults)'");
+    private static final Pattern REFUSED_SETTING =
+            Pattern.compile("idempotent\\.(request-hash-scheme|defaults) .*no setting has this name");
     private static final Pattern FIRST_SCOPE = Pattern.compile("(?i)scope(?: = \"|: |\\.)(caller|tenant|public)");
     private static final Pattern ACCEPTANCE = Pattern.compile("(operations\\.\\w+\\.accept-key-rule): (\\w+)");
 
